@@ -15,10 +15,11 @@ class Settings(ClientSettings):
 
     recovery: Literal["torn-tail", "absolute", "point-in-time", "skip-any"] = "torn-tail"
     """What recovery does at the first bad log record. These are RocksDB's WAL recovery modes."""
-    marks: Literal["late", "early"] = "late"
+    marks: Literal["late", "early", "synced"] = "late"
     """A mark notes that a log record is durable, so that recovery can tell a corrupt record from a torn write.
 
-    A late mark is synced by the next fsync, and an early mark with its record. Early marks suit replicated logs.
+    A late mark is synced by the next fsync, which comes after the reply. An early mark is synced with its record, which
+    suits replicated logs. With `synced`, each group commit waits for a second fsync, for its marks.
     """
     mark_idle: Duration = 5 * MS
     """The idle time after which pending marks get an fsync of their own."""

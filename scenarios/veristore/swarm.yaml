@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 # Each seed draws its own faults, workload and log and table sizes. Some seeds also corrupt a disk, which makes its
-# store stop serving. Use this scenario for soak tests. The other swarm files each stress one part of the store.
+# store stop serving. Only a store with synced marks always notices that (see rot-before-mark.yaml).
+# Use this scenario for soak tests. The other swarm files each stress one part of the store, with the default late marks.
 # Expected: pass.
 version: 1
 name: veristore-swarm
@@ -12,7 +13,7 @@ systems:
   store:
     model: veristore
     nodes: 2
-    parameters: {memtable_max: 512, log_max: 200, reserve: 32768, segment_records: 64, chunk_size: 256, body_max: 900, part_min: 100, grace: 300ms, upload_ttl: 3s, tick_every: 100ms, collect_every: 300ms}
+    parameters: {marks: synced, memtable_max: 512, log_max: 200, reserve: 32768, segment_records: 64, chunk_size: 256, body_max: 900, part_min: 100, grace: 300ms, upload_ttl: 3s, tick_every: 100ms, collect_every: 300ms}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
   loss: 0.5%

@@ -128,6 +128,8 @@ class Engine:
             return
         log_hash = self.wal.position.log_hash
         await self.wal.sync()
+        if self.settings.marks == "synced":
+            await self.wal.flush_marks()
         self._uncommitted = Memtable()
         for seq, changes in pending:
             self.apply(seq, changes)

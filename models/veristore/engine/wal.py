@@ -1,8 +1,8 @@
 """Writes a storage engine's write-ahead log, a sequence of segment files. A record is durable only after `sync`.
 
 After a record is durable, the writer puts a mark for it at the start of the segment. Marks let recovery distinguish
-corruption from a torn write. Marks share the fsync of the next group commit. They get an fsync of their own only when
-the log is idle or rotates.
+corruption from a torn write. By default, marks share the fsync of the next group commit. They get an fsync of their own
+when the log is idle or rotates.
 """
 
 from collections.abc import Sequence

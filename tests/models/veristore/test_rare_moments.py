@@ -1,7 +1,7 @@
-"""A disk that fills long after a delete, and a copy of a write that comes after its session has expired."""
+"""Rare schedules: a disk that fills late, a copy of a write that outlives its session, rot just after a reply."""
 
 from sim.running import run
-from sim.scenario.loader import load_text
+from sim.scenario.loader import load, load_text
 
 START = """
 version: 1
@@ -44,3 +44,14 @@ def test_a_store_owes_no_room_before_its_disk_is_full() -> None:
 def test_a_write_acts_once_though_its_copy_finds_the_session_expired_after_a_restart() -> None:
     assert run(load_text(START + EXPIRED_COPY), 1).failed == ()
     assert run(load_text(START + EXPIRED_COPY, overrides=("systems.store.mutant=takes-refused-copy",)), 1).failed
+
+
+def test_only_synced_marks_reveal_rot_just_after_an_acknowledgement() -> None:
+    def statuses(marks: str) -> dict[str, str]:
+        overrides = (f"systems.store.parameters.marks={marks}", "checks=[{sometimes: corruption_found}]")
+        result = run(load("scenarios/veristore/rot-before-mark.yaml", overrides))
+        return {verdict.check: verdict.status for verdict in result.checks}
+
+    late, synced = statuses("late"), statuses("synced")
+    assert (late["durable-prefix"], late["sometimes corruption_found"]) == ("fail", "unknown")
+    assert (synced["durable-prefix"], synced["sometimes corruption_found"]) == ("pass", "pass")
