@@ -10,6 +10,7 @@ import shlex
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from operator import index
 from pathlib import Path
 from typing import SupportsIndex
@@ -122,10 +123,10 @@ class Running:
                 self.world.run_until(self.scenario.duration, limit=self.scenario.limits.events)
             except OutOfEvents as error:
                 limit_message = str(error)
-            except ModelCrash:  # it already has its location
-                raise
             except Exception as error:
-                raise ModelCrash(find_crash_site(error, self.world.now)) from error
+                site = error.site if isinstance(error, ModelCrash) else find_crash_site(error, self.world.now)
+                failed_checks = tuple(bound.name for bound in self._checks if bound.check.violated)
+                raise ModelCrash(replace(site, failed_checks=failed_checks)) from error
         return limit_message
 
     def _conclude(self, limit_message: str) -> Run:

@@ -171,7 +171,7 @@ def crash_summary(
     site: CrashSite, varied_overrides: tuple[str, ...], seed: int, wall_s: float, cpu_s: float
 ) -> RunSummary:
     """Summarise a run in which the model or the engine raised an exception."""
-    detail = "; ".join((site.error, *site.frames[-1:]))
+    detail = "; ".join(filter(None, (site.error, *site.frames[-1:], site.failed_checks_note)))
     kind = failure_of_crash(site)
     return RunSummary(
         varied_overrides, seed, "crashed", failures=(kind,), check=CRASH_CHECK, detail=detail, violation_ns=site.t_ns,

@@ -19,11 +19,19 @@ class CrashSite:
     node: str
     t_ns: int
     frames: tuple[str, ...]
+    failed_checks: tuple[str, ...] = ()
+    """The checks that had already found a violation. The exception may be only a consequence of that."""
+
+    @property
+    def failed_checks_note(self) -> str:
+        return f"checks that had already failed: {', '.join(self.failed_checks)}" if self.failed_checks else ""
 
     def say(self) -> str:
         """Format a summary line followed by the frames."""
         origin = f"{self.actor} on {self.node}" if self.node else "the engine"
         lines = [f"{origin} raised at {format_ns(self.t_ns)}: {self.error}", *("  " + frame for frame in self.frames)]
+        if self.failed_checks:
+            lines.append("  " + self.failed_checks_note)
         return "\n".join(lines)
 
 

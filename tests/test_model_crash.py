@@ -1,0 +1,61 @@
+"""An exception in a model must not hide a violation that came before it."""
+
+import pytest
+
+from sim import Actor, Emitted, Event, Model, System
+from sim.explore.workers.worker import run_seed
+from sim.invariants import Invariant, sees
+from sim.running import run
+from sim.scenario.loader import LoadedScenario, load_text
+from sim.world.crash_site import ModelCrash
+
+
+class Overdrawn(Event):
+    pass
+
+
+class NeverOverdrawn(Invariant):
+    name = "never-overdrawn"
+    claim = "no account was overdrawn"
+
+    @sees(Overdrawn)
+    def on_overdrawn(self, emitted: Emitted[Overdrawn]) -> None:
+        self.report_violation(emitted, "an account was overdrawn")
+
+
+class Teller(Actor):
+    def on_start(self) -> None:
+        self.emit(Overdrawn())
+        raise ValueError("negative balance")
+
+
+def build(system: System) -> None:
+    system.server("n1", Teller)
+
+
+MODEL = Model(
+    "teller", "violates a check and then raises", build, checks={"never-overdrawn": lambda _: NeverOverdrawn()}
+)
+
+
+def scenario(stop: str) -> LoadedScenario:
+    system = f'{{model: "{__name__}:MODEL", nodes: 1}}'
+    return load_text(
+        f"version: 1\nname: teller\nduration: 1s\nstop: {stop}\nsystems: {{main: {system}}}", "teller.yaml"
+    )
+
+
+@pytest.mark.parametrize("stop", ["end", "violation"])
+def test_the_message_names_the_check_that_had_failed(stop: str) -> None:
+    with pytest.raises(ModelCrash, match=r"(?s)negative balance.*checks that had already failed: never-overdrawn"):
+        run(scenario(stop))
+
+
+def test_a_sweep_names_the_check_that_had_failed() -> None:
+    assert run_seed(scenario("end"), 1).detail.endswith("checks that had already failed: never-overdrawn")
+
+
+def test_no_check_is_named_if_none_had_failed() -> None:
+    with pytest.raises(ModelCrash) as crash:
+        run(scenario("end"), checks_enabled=False)
+    assert "already failed" not in str(crash.value)
