@@ -30,7 +30,8 @@ OLD_SPEC_MEMBERS = {
 class RenamedClassAttribute(RenamedAttribute):
     """An old name that can also be read from the class, as in ``Base.old_method(self)``.
 
-    Only access through an instance warns, because introspection reads every name of a class.
+    Reading the name from an instance gives a warning. Reading it from the class does not, because introspection reads
+    every name of a class.
     """
 
     def __get__(self, instance: object, owner: type) -> Any:

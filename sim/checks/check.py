@@ -64,7 +64,7 @@ class CheckContext:
 
 
 class NotApplicable(Exception):
-    """A check cannot judge a system. A scenario is invalid if the check can judge none of its systems."""
+    """A check cannot judge a system. A scenario is invalid if this happens for all of its systems."""
 
 
 def sees(*kinds: type[Event]) -> Callable[[F], F]:
@@ -129,7 +129,7 @@ class Check:
             getattr(self, name)(emitted)
 
     def event_observers(self) -> list[tuple[type[Event], Callable[[Emitted], None]]]:
-        """Return (event type, handler) pairs. Calling these handlers is a faster way to call `observe`."""
+        """Return (event type, handler) pairs. Calling a handler has the effect of `observe`, but is faster."""
         if type(self).observe is not Check.observe or "observe" in vars(self):
             return [(kind, self.observe) for kind in self.watches]
         return [(kind, getattr(self, name)) for kind, names in self._event_handlers.items() for name in names]

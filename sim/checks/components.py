@@ -7,7 +7,7 @@ Edges = list[list[int]]
 
 
 def cyclic_components(edges: Edges, count: int) -> list[list[int]]:
-    """Return the components that have a cycle. Each is a sorted list of its nodes below `count`."""
+    """Return the components that have a cycle. Each is a sorted list, without the nodes numbered `count` or higher."""
     candidates = _reachable_from_cycle(edges)
     return [
         group

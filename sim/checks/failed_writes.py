@@ -46,7 +46,8 @@ def warn_of_failed_writes_read(history: "History") -> tuple[str, ...]:
     if not failed_writer:
         return ()
     other_writer = first_writers(compress(count(), map(FAIL.__ne__, columns.outcome)))
-    # Reads after this event are not suspect. By then, each failed write has been repeated by a write that did not fail.
+    # After this event index, each failed write has been repeated by a write that did not fail. So reads that return
+    # later need no warning.
     last_suspect_event = max(
         columns.call[other_writer[key_value]] if key_value in other_writer else inf for key_value in failed_writer
     )

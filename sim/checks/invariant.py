@@ -41,15 +41,16 @@ class Invariant(Check):
     def report_violation(self, now: Emitted | int, sentence: str, *earlier: Emitted | None, variant: str = "") -> None:
         """Report a violation. `now` is the event that shows it, or a time in ns if no event does.
 
-        `earlier` are the other events involved; the command `sim explain` follows their causes too. A check that can
-        fail in several ways names each way with a `variant`. Failures of many seeds are grouped by that name.
+        `earlier` are the other events involved; the command `sim explain` traces the causes of all these events. A
+        check that can fail in several ways names each way with a `variant`. When many seeds fail, their failures are
+        grouped by that name.
         """
         if self._violation_verdict is not None:
             return
         evidence: tuple[int, ...] = ()
         # The evidence lists events by their positions in the trace. A check that overrides `observe` instead of using
-        # `@sees` might mention its earlier events only in the sentence. The evidence then stays empty, which makes `sim
-        # explain` read the sentence.
+        # `@sees` might mention its earlier events only in the sentence. The evidence then stays empty, so that `sim
+        # explain` looks for the events that the sentence names.
         overrides_observe = type(self).observe is not Check.observe and not self._event_handlers
         if earlier or variant or not overrides_observe:
             evidence = tuple(sorted({event.record for event in (now, *earlier) if isinstance(event, Emitted)}))
@@ -60,16 +61,16 @@ class Invariant(Check):
         )
 
     def report_unknown(self, sentence: str) -> None:
-        """Report that the check cannot decide. The run is then unknown, unless it has a violation."""
+        """Report that the check cannot decide. The run's result is then unknown, unless a check fails."""
         if self._unknown_verdict is None or self._unknown_verdict.idle:  # `idle`: it came from `not_judged`
             self._unknown_verdict = Verdict(self.name, "unknown", sentence, self.verdict_kind)
 
     def not_judged(self, reason: str) -> None:
-        """Report that the run gave the check nothing to judge. The other checks then decide the run."""
+        """Report that the run gave the check nothing to judge. The run's result then depends on the other checks."""
         self._unknown_verdict = self._unknown_verdict or nothing_judged(self.name, reason, self.verdict_kind)
 
     def at_end(self, record: RunRecord) -> None:
-        """Judge the finished run. The check skips this method after a violation."""
+        """Judge the finished run. `conclude` skips this method after a violation."""
 
     def conclude(self, record: RunRecord) -> Verdict:
         if self._violation_verdict is None:

@@ -1,4 +1,4 @@
-"""Landmarks measure coverage: the check `sometimes` requires a simulated run to reach one."""
+"""A landmark is a named state of interest. The check `sometimes` requires a simulated run to reach it."""
 
 from collections.abc import Callable
 
@@ -8,7 +8,7 @@ Predicate = Callable[[Emitted], bool]
 
 
 class Landmark:
-    """A named state of interest, such as a leader change, defined by a predicate over the event types in `watches`.
+    """A state such as a leader change, defined by a predicate over the event types in `watches`.
 
     `new` creates a fresh predicate for each run, so the predicate may keep state.
     """

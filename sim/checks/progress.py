@@ -31,8 +31,8 @@ class _Wait:
 class Progress(Check):
     """After all faults have healed, each client completes an operation within the given time.
 
-    A client's timer starts at its first call in the settle phase. If an operation is already pending, the timer starts
-    with the phase. A client is late in two cases:
+    A client's timer starts at its first call in the settle phase. If an operation is pending when that phase begins,
+    the timer starts then. A client is late in two cases:
     * Its operations were pending for longer than the limit in total.
     * An operation failed or timed out after the limit had passed.
 

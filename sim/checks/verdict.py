@@ -17,7 +17,7 @@ class Verdict:
     detail: str
     """One sentence that an engineer can verify by hand."""
     kind: str = "invariant"
-    """The category of the check: ``invariant``, ``history``, ``liveness`` or ``landmark`` (coverage)."""
+    """The category of the check: ``invariant``, ``history``, ``liveness`` or ``landmark`` (coverage), among others."""
     algorithm: str = ""
     work: int = 0
     """How much the check examined: the number of search states, events or operations."""
@@ -33,7 +33,7 @@ class Verdict:
     evidence: tuple[int, ...] = ()
     """The positions in the trace of the records that show the violation."""
     variant: str = ""
-    """A stable name for the way in which the check failed. Failures are grouped by it, and shrinking preserves it."""
+    """A stable name for how the check failed. Failures are grouped by this name, and shrinking preserves it."""
     aliases: tuple[str, ...] = ()
     """Earlier names of the check."""
 
@@ -48,7 +48,7 @@ class Verdict:
         return self.status == "unknown" and not self.idle
 
     def is_of(self, name: str) -> bool:
-        """Return whether the verdict belongs to the check `name`. ``kv/liveness`` also matches ``liveness``."""
+        """Return whether the verdict belongs to the check `name`. ``liveness`` also matches ``kv/liveness``."""
         return any(candidate == name or candidate.endswith(f"/{name}") for candidate in (self.check, *self.aliases))
 
     def _repr_html_(self) -> str:

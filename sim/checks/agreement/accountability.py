@@ -1,6 +1,6 @@
-"""Checks that two conflicting quorum certificates expose more than f Byzantine signers, and no honest signer.
+"""Checks that two conflicting quorum certificates expose more than f signers, all of them Byzantine.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -27,8 +27,9 @@ class _Certificate:
 class Accountability(ConsensusInvariant):
     """A node is convicted if it signed two valid certificates with different digests for one instance and view.
 
-    Each conflict must convict at least f + 1 nodes, and no honest node. Signing different digests in different views is
-    legal. So if final certificates conflict only across views, the verdict is unknown.
+    Each such conflict must convict at least f + 1 nodes, and must not convict an honest node. Signing different digests
+    in different views is legal. So the verdict is unknown if the only conflict is between final (deciding) certificates
+    of different views.
     """
 
     name = "accountability"

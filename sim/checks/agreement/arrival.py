@@ -1,8 +1,9 @@
 """Liveness checks for broadcast protocols: messages are delivered within a time limit.
 
-The limit starts no earlier than the settle phase: the last part of a run, in which all faults are healed.
+The clock for that limit starts no earlier than the settle phase. That phase is the last part of a run, in which all
+faults are healed.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -79,7 +80,7 @@ class UniformDelivery(ConsensusInvariant):
 
 
 class SenderDelivery(ConsensusInvariant):
-    """An honest server delivers its own broadcasts. Some honest server delivers the broadcasts of a client.
+    """An honest server must deliver its own broadcasts. A client's broadcast must be delivered by some honest server.
 
     Servers that stay down are exempt. By default, only broadcasts in the settle phase count. `durable` declares that
     nodes remember their broadcasts across crashes, so earlier broadcasts count too.

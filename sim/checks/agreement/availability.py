@@ -1,6 +1,6 @@
 """Checks that enough honest nodes store the data behind each decided value, such as the block behind a hash.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable

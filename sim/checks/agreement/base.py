@@ -35,7 +35,7 @@ class ConsensusInvariant(Invariant):
         declared = vars(cls).get("watches")  # the event types that the check receives
         super().__init_subclass__(**kwargs)
         adopt_old_members(cls, {"evidence": "required_events"})
-        # A subclass that sets `watches` and adds no handler receives exactly those events.
+        # If a subclass sets `watches` but defines no handler of its own, it receives only the types in `watches`.
         if declared is not None and not any(hasattr(member, "sees") for member in vars(cls).values()):
             cls.watches = declared
 
@@ -69,7 +69,7 @@ class ConsensusInvariant(Invariant):
         Check.observe(self, emitted)
 
     def finish(self, record: RunRecord) -> None:
-        """Call `at_end`. The check skips this method after a violation."""
+        """Call `at_end`. `conclude` skips this method after a violation."""
         self.at_end(record)
 
     @renamed_arguments(at_ns="now")

@@ -2,7 +2,7 @@
 
 In crusader agreement, each node outputs either the one common value or None.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -27,9 +27,9 @@ class _Instance:
 class Binding(ConsensusInvariant):
     """Once the first honest node has its output, at most one value other than None can still be output.
 
-    The value is fixed as soon as an honest node votes for it or outputs it. Suppose that no value is fixed at the first
-    output. The Byzantine nodes and the honest nodes that have not voted could then still vote for any value. So
-    together they must be fewer than a quorum.
+    The value is fixed as soon as an honest node votes for it or outputs it. Suppose that no value is fixed yet when the
+    first honest node outputs. The Byzantine nodes and the honest nodes that have not voted could then still vote for
+    any value. So together they must be fewer than a quorum.
     """
 
     name = "binding"

@@ -1,6 +1,6 @@
 """Checks FIFO and causal order of broadcasts (Birman, Schiper and Stephenson 1991).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -77,8 +77,8 @@ class _BroadcastLog:
 class SenderOrder(ConsensusInvariant):
     """Nodes deliver the messages of each sender incarnation in the order of their broadcast (FIFO).
 
-    `causal` adds a rule: if a node delivers A and then broadcasts B, every node must deliver A before B. With
-    `volatile`, a restarted node delivers all messages again. Messages of Byzantine senders may come in any order.
+    `causal` adds a rule: if a node delivers A and then broadcasts B, every node must deliver A before B. `volatile`
+    declares that a restarted node delivers all messages again. Messages of Byzantine senders may come in any order.
     """
 
     required_events = (Delivered,)

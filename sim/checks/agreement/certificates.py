@@ -1,6 +1,6 @@
 """Checks quorum certificates: their size, their signatures and their overlap (Malkhi and Reiter 1998).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -76,8 +76,9 @@ class UnforgedCertificates(ConsensusInvariant):
 class QuorumIntersection(ConsensusInvariant):
     """Any two certificates share at least f + 1 signers, and so at least one honest signer.
 
-    Among n members, two sets of p and q signers share at least p + q - n members. If that bound exceeds f even for the
-    smallest certificate so far, a new certificate needs no comparison.
+    Among n members, two sets of p and q signers share at least p + q - n members. If that bound exceeds f for a new
+    certificate and the smallest one so far, the new one overlaps enough with every earlier certificate. The check then
+    skips the comparisons.
     """
 
     name = "quorum-intersection"

@@ -1,6 +1,6 @@
 """Checks that a common coin is unpredictable, and the same for all honest nodes (Rabin 1983).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Callable, Hashable
@@ -14,10 +14,10 @@ from sim.world.message import Emitted
 
 
 class CoinSecrecy(ConsensusInvariant):
-    """No honest node learns a coin of threshold k before k - b honest nodes have released their shares.
+    """An honest node must not learn a coin of threshold k before k - b honest nodes have released their shares.
 
-    Here b is the number of Byzantine nodes. Their shares count as public. `threshold` may be a function of the
-    instance.
+    Here b is the number of Byzantine nodes. Their shares count as public. `threshold` is k, or a function that returns
+    k for a coin's instance.
     """
 
     name = "coin-secrecy"

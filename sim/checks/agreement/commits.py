@@ -1,6 +1,6 @@
 """Checks that all nodes commit one growing log, and apply only committed entries.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from dataclasses import dataclass
@@ -73,7 +73,7 @@ class _CommittedLog:
 
 
 class CommitStable(ConsensusInvariant):
-    """All nodes commit prefixes of one log. No node truncates or overwrites an entry that it has committed.
+    """All nodes commit prefixes of one log. A node must not truncate or overwrite an entry that it has committed.
 
     With `volatile`, a restart may reset a node's commit index, but must not change the entries.
     """

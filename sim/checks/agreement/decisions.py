@@ -1,6 +1,6 @@
 """Checks agreement and integrity of decisions (Lynch, "Distributed Algorithms", chapters 5 and 6).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable
@@ -14,10 +14,10 @@ from sim.world.message import Emitted
 
 
 class Agreement(ConsensusInvariant):
-    """No two honest nodes, crashed ones included, decide differently in one instance: uniform agreement.
+    """Two honest nodes must not decide differently in one instance, even if one crashes later (uniform agreement).
 
     The check also applies to reliable broadcast. Each broadcast is then one instance, named (number, sender). Only the
-    sender proposes in it.
+    sender proposes a value in that instance.
 
     If `values` is above 1, an instance may decide up to that many different values (Chaudhuri's k-set agreement).
     """

@@ -2,7 +2,7 @@
 
 The option `volatile` declares that a restarted node delivers all messages again, starting with the first.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable

@@ -1,6 +1,6 @@
 """Checks Election Safety and Leader Completeness (Raft paper, 2014, figure 3).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from bisect import bisect_left, bisect_right
@@ -50,9 +50,9 @@ class _LogAtTerm:
 class LeaderCompleteness(ConsensusInvariant):
     """An entry that is committed in a term is in the log of the leader of every later term (section 5.4).
 
-    For each term in which the committed log grew, the check keeps the longest committed prefix. It also keeps the
-    forks: commits that conflict with those prefixes. A new leader's log must contain the longest prefix from earlier
-    terms, and every fork from earlier terms.
+    For each term in which the committed log grew, the check keeps the longest prefix committed in that term. It also
+    keeps the forks: commits that conflict with those prefixes. A new leader's log must contain the longest prefix from
+    earlier terms, and every fork from earlier terms.
     """
 
     name = "leader-completeness"

@@ -45,7 +45,7 @@ class Delivered(Event):
 
 
 class Elected(Event):
-    """The node became leader of `term`. Its log is the one that its earlier events describe."""
+    """The node became leader of `term`. The checks reconstruct its log from its earlier events."""
 
     term: int
 
@@ -82,7 +82,7 @@ class Recovered(Event):
 
 
 class Committed(Event):
-    """The node knows that everything up to `index` is committed, with the prefix `digest`.
+    """The node knows that everything up to `index` is committed. `digest` is the prefix digest there.
 
     `term` is the node's current term, not the term of the entry.
     """
@@ -110,7 +110,7 @@ class Snapshot(Event):
 
 
 class Signed(Event):
-    """The node durably signed `digest`. It may sign no other digest for the same `instance` and `view`."""
+    """The node durably signed `digest`. It must not sign another digest for the same `instance` and `view`."""
 
     instance: Value
     view: Value
@@ -120,7 +120,7 @@ class Signed(Event):
 class Certified(Event):
     """The node formed or accepted a certificate that lists `signers` of `digest` for (`instance`, `view`).
 
-    A `final` certificate decides `instance`, so no final certificate with another digest may ever exist for it.
+    A `final` certificate decides `instance`, so all final certificates of an instance must have the same digest.
     """
 
     instance: Value
@@ -131,7 +131,7 @@ class Certified(Event):
 
 
 class CrusaderVoted(Event):
-    """The node cast its only vote in the last phase of a crusader agreement. None is a vote for no value."""
+    """The node cast its only vote in the last phase of a crusader agreement. A `value` of None means "no value"."""
 
     instance: Value
     value: Value

@@ -1,6 +1,6 @@
 """Checks that no two valid quorum certificates conflict.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable

@@ -1,6 +1,6 @@
 """Checks Log Matching: two logs with the same term at an index are equal up to that index (Raft, section 5.3).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from bisect import bisect_left

@@ -167,7 +167,7 @@ class ServerLogs:
         return EMPTY_LOG if log is None else log
 
     def _install(self, event: Snapshot, log: int | None) -> int:
-        """Return the log after a snapshot. If the log does not contain the snapshot, the snapshot replaces it."""
+        """Return the log after a snapshot. If the log lacks the snapshot's prefix, the snapshot replaces the log."""
         prefix = None if log is None else self.tree.prefix(log, event.index)
         if log is not None and prefix is not None and self.tree.digest[prefix] == event.digest:
             return log

@@ -1,6 +1,6 @@
 """Checks replicated state machines: they apply the same entries in order, and their snapshots match the log.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from sim.checks.agreement.base import ConsensusInvariant

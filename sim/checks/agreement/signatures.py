@@ -1,6 +1,6 @@
 """Checks that honest nodes never equivocate.
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable

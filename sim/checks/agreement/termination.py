@@ -1,6 +1,6 @@
 """Checks that all correct servers decide in the settle phase (the last part of a run, when faults are healed).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Hashable

@@ -1,6 +1,6 @@
 """Checks weak, strong and external validity of decisions (Cachin, Kursawe, Petzold and Shoup 2001).
 
-The handlers receive only the events of honest nodes.
+A check sees only the events of honest nodes.
 """
 
 from collections.abc import Callable, Hashable
@@ -17,8 +17,8 @@ from sim.world.message import Emitted
 class WeakValidity(ConsensusInvariant):
     """Every decided value was proposed earlier in the same instance.
 
-    Byzantine nodes may propose anything. In a run with such nodes, a value that no honest node proposed makes the
-    verdict unknown.
+    Byzantine nodes may propose anything. So if a run has such nodes and decides a value that no honest node proposed,
+    the verdict is unknown.
     """
 
     name = "weak-validity"
@@ -103,7 +103,7 @@ class StrongValidity(ConsensusInvariant):
 
 
 class ExternalValidity(ConsensusInvariant):
-    """Every decided value satisfies `predicate`. `meaning` describes such a value: ``a block of transactions``."""
+    """Every decided value satisfies `predicate`. `meaning` describes a valid value, as in ``a signed block``."""
 
     name = "external-validity"
     required_events = (Decided,)

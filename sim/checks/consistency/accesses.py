@@ -59,7 +59,7 @@ class Accesses:
 
     all: list[Access] = field(default_factory=list)
     session_predecessors: list[tuple[int, ...]] = field(default_factory=list)
-    """For each access, the latest completed access in each session of the same client. Its own session is first."""
+    """For each access, its direct predecessor in each session of the same client, starting with its own session."""
     writes: dict[Hashable, list[int]] = field(default_factory=dict)
     """The positions of the writes of each key."""
     session_count: int = 0
@@ -138,8 +138,8 @@ class _AccessBuilder:
     def _find_observed_writes(self) -> set[int]:
         """Return the rows of the writes of unknown outcome whose value was read.
 
-        Such a write took effect. If it is a compare-and-swap, it also read its expected value. That value can in turn
-        prove another write.
+        Such a write took effect. If it is a compare-and-swap, it also read its expected value. So the write of that
+        expected value took effect too.
         """
         happened: set[int] = set()
         observed = [(other.key, other.read[0]) for other in self._effects if other.read and other.op.outcome == "ok"]

@@ -31,7 +31,7 @@ from sim.checks.verdict import Verdict
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """A bad pattern and its operations. `because` explains their causal order."""
+    """A bad pattern and its operations. The field `because` explains their causal order."""
 
     name: str
     ops: tuple[int, ...]
@@ -188,8 +188,9 @@ def _is_failed_swap_explained(
     """Return whether the causal past of a failed compare-and-swap explains the failure.
 
     Take the latest writes in that past. If one of them wrote a value that the swap did not expect, the swap could have
-    read that value and failed. Such a read adds no causal edge. With several latest writes it would still put them in
-    an order, so `require_single` accepts only one.
+    read that value and failed. Such a read adds no causal edge. But if there are several latest writes, the read would
+    order them, which could break causal convergence. So with `require_single`, several latest writes do not count as an
+    explanation.
     """
     before = [*writes.latest_in_past(access), *writes.positions(writes.unknown_in_past(access))]
     newest = [candidate for candidate in before if not any(clocks.happens_before(candidate, other) for other in before)]

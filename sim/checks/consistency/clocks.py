@@ -1,7 +1,8 @@
 """Computes the causal order of a history's reads and writes (accesses), with one vector clock for each access.
 
-A write of unknown outcome precedes nothing in its session, so it would need a clock component of its own. Instead, a
-bit set beside each clock tracks these writes. That keeps the total size at O(n x sessions).
+A write of unknown outcome might take effect late, so it is not ordered before the later accesses of its session. Each
+such write would therefore need a clock component of its own. Instead, a bit set beside each clock tracks these writes.
+That keeps the total size at O(n x sessions).
 """
 
 from collections.abc import Iterable

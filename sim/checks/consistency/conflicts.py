@@ -19,7 +19,7 @@ from sim.checks.timeline import format_op
 
 @dataclass(frozen=True, slots=True)
 class Conflict:
-    """A cycle in the order of writes. `because` explains each edge."""
+    """A cycle in the order of writes. The field `because` explains each edge."""
 
     ops: tuple[int, ...]
     text: str
@@ -29,7 +29,7 @@ class Conflict:
 def find_conflict(accesses: Accesses, writes: WriteIndex) -> Conflict | None:
     """Return a short cycle in the union of conflict order and causal order. The causal order must be acyclic.
 
-    To keep the graph small, a write of unknown outcome gets no edge that other edges already imply.
+    To keep the graph small, an edge from a write of unknown outcome is omitted if other edges already imply it.
     """
     successors = direct_edges(accesses)
     readers: dict[tuple[int, int], int] = {}  # conflict edge -> the read that implies it

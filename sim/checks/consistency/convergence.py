@@ -33,7 +33,7 @@ class _Divergence:
 
 
 class Convergence(Invariant):
-    """In the settle phase, the replicas' latest `ReplicaState` events never differ for longer than `within`.
+    """In the settle phase, the replicas' latest `ReplicaState` events must not differ for longer than `within`.
 
     Replicas are expected to differ while a write is on its way. So the check counts only the time in which no client
     operation is pending. If clients were busy throughout a long divergence, the verdict is unknown.
@@ -183,7 +183,7 @@ def _divergences(reports: Sequence[_Report], record: RunRecord) -> list[_Diverge
 
 
 def _busy_intervals(history: History) -> list[tuple[int, int]]:
-    """Return the sorted intervals (ns) with a pending operation.
+    """Return the sorted intervals (ns) in which some operation was pending.
 
     An operation that never returned counts as pending only at the instant of its call. If it stayed pending for ever,
     it would excuse all later divergence.

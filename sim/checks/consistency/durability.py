@@ -21,10 +21,9 @@ _REPORTED_MAX = 16
 
 
 class Durability(Check):
-    """No element that was added to a set is lost or duplicated. With `linearizable`, none is stale either.
+    """An element of a set must not be lost or duplicated. With `linearizable`, it must not be stale either.
 
-    The check passes only if each element was read again after the last fault. That read must begin after the fault has
-    ended.
+    The check passes only if each element was read again, by a read that began after the last fault had ended.
 
     Example: ``durability: {reads: read}``
     """

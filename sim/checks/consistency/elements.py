@@ -71,7 +71,7 @@ class _Sightings:
     """The last read from `first_due_read` on that contains the element."""
     sighting_count: int = 0  # the number of reads from `first_due_read` on that contain it
     last_missing_read: int = -1
-    """The last read before `last_sighting` that misses it."""
+    """The last read before `last_sighting` that misses the element."""
     last_seen_ret: int = -1  # the position of the latest return of a read that contains it
     min_count: int = NEVER_RETURNED  # the fewest copies in any read that contains it
     duplicate_read: int | None = None

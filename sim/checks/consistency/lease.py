@@ -1,8 +1,8 @@
 """Checks that no two clients hold a lease at the same time, and that fencing tokens increase.
 
-A client certainly holds a lease from the return of its acquire. The hold ends when the client calls release, or at the
-earliest possible expiry. That expiry is one time to live after the call of acquire. All times are true simulated times,
-without clock drift.
+A client certainly holds a lease once its `acquire` has returned. The hold ends when the client calls `release`, or at
+the earliest possible expiry. That expiry is the time at which `acquire` was called, plus the lease's time to live. All
+times are true simulated times, without clock drift.
 """
 
 from collections.abc import Hashable, Iterator
@@ -26,7 +26,7 @@ class Hold:
 
 
 class Lease(Check):
-    """Leases with a time to live of `ttl` ns do not overlap. Any verb other than `release` acquires."""
+    """Leases that last `ttl` ns must not overlap. Every operation except `release` counts as an acquire."""
 
     name = "lease"
 
@@ -75,8 +75,8 @@ def judge_lease(history: History, ttl: int) -> Verdict:
 def _holds(history: History, ttl: int) -> Iterator[tuple[Hashable, Hold]]:
     """Yield the key and the interval of each successful acquire.
 
-    A release that failed or returned False ends nothing. A slow acquire can return after the earliest possible expiry.
-    Its interval is then empty, and only its token is checked.
+    A release that failed or returned False does not end the hold. A slow acquire can return after the earliest possible
+    expiry. Its interval is then empty, and only its fencing token is checked.
     """
     ends: dict[tuple[Hashable, Hashable], int] = {}
     for op in reversed(history.ops):
@@ -92,7 +92,7 @@ def _holds(history: History, ttl: int) -> Iterator[tuple[Hashable, Hold]]:
 def _overlap(holds: list[Hold]) -> tuple[Hold, Hold, str] | None:
     """Find overlapping holds of different clients."""
     last: Hold | None = None  # the hold that ends last so far
-    other: Hold | None = None  # the same, but ignoring the client of `last`
+    other: Hold | None = None  # the hold that ends last among the other clients
     for hold in sorted(holds, key=lambda hold: hold.since_ns):
         rival = other if last is not None and _same_holder(last, hold) else last
         if rival is not None and hold.since_ns < min(rival.until_ns, hold.until_ns):

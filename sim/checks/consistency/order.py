@@ -21,7 +21,7 @@ _Version = tuple[int, Access]
 class VersionOrder:
     """A partial order of versions: by revision if both have one, and otherwise by causality.
 
-    A version is identified by the position of its write among all accesses. INITIAL is the oldest version.
+    A version is identified by the position of its write among all accesses. INITIAL_VALUE is the oldest version.
     """
 
     def __init__(self, accesses: Accesses, clocks: VectorClocks, revision: Revision | None) -> None:

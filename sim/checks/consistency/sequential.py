@@ -30,7 +30,7 @@ _BUDGET_CHECK_INTERVAL = 256  # configurations between tests of the time and mem
 
 
 _Prerequisite = tuple[int, int]
-"""(process, count): the first `count` operations of that process must come first. It belongs to the same client."""
+"""(process, count): an operation must follow the first `count` operations of this other process of its client."""
 
 
 def judge_sequential(
@@ -38,8 +38,9 @@ def judge_sequential(
 ) -> Verdict:
     """Search for a sequential order of a history. The verdict is unknown if the budget runs out.
 
-    An operation follows all that its client had completed before, even if the client has changed its process id. With
-    ``sessions="process"``, only the order within a process counts. An operation of unknown outcome precedes nothing.
+    An operation must follow all operations that its client had already completed, even if the client has changed its
+    process id. With ``sessions="process"``, only the order within a process counts. An operation of unknown outcome may
+    take effect late, so no other operation has to follow it.
     """
     reason = why_nothing_to_judge(history, spec)
     if reason:

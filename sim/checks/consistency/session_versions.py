@@ -20,7 +20,7 @@ class SessionVersions:
         self._timelines: dict[tuple[int, Hashable], tuple[list[int], list[KnownVersions]]] = {}
 
     def record(self, access: Access, version: int) -> None:
-        """Record that the session of `access` knows this version from that step on."""
+        """Record that the session of `access` knows this version from the step of `access` on."""
         indices, known = self._timelines.setdefault((access.session, access.key), ([], []))
         before = known[-1] if known else _EMPTY
         after = before.with_version(version, access, self._order)

@@ -35,7 +35,7 @@ NEED_MONOTONIC_READS: tuple[Guarantee, ...] = ("monotonic-writes", "writes-follo
 class Session(Check):
     """Every client's session satisfies the guarantee. `revision` returns the system's version number of a write.
 
-    `monotonic_reads` declares that the system also guarantees monotonic reads, see `judge_session`.
+    `monotonic_reads` declares that the system also guarantees monotonic reads (see `judge_session`).
 
     A session is the operations of one client, or of one process with ``sessions="process"``.
 
@@ -83,10 +83,10 @@ def judge_session(
 ) -> Verdict:
     """Check one session guarantee, in O(n x sessions) at most.
 
-    Monotonic writes and writes-follow-reads constrain the order in which servers apply writes. A client can seem to see
-    a wrong order only because it switched to a lagging server. So for these two guarantees, an apparent violation gives
-    the verdict unknown. It counts as a failure only if `monotonic_reads` declares that the system guarantees monotonic
-    reads.
+    Monotonic writes and writes-follow-reads constrain the order in which servers apply writes. Even if every server
+    keeps that order, a client that switches to a lagging server can see a wrong order. So for these two guarantees, an
+    apparent violation gives the verdict unknown. It counts as a failure only if `monotonic_reads` declares that the
+    system guarantees monotonic reads.
     """
     accesses = read_accesses(history, sessions, initial)
     clocks = VectorClocks(accesses)
@@ -222,7 +222,7 @@ class _SessionReads:
 
 
 def _preceding_steps(write: Access) -> tuple[int, int]:
-    """Return how far the writes and the reads that precede `write` reach in its session, as two step numbers.
+    """Return two steps of the session: the last whose write precedes `write`, and the last whose read does.
 
     The two can differ. If `write` is a compare-and-swap at step 5, the result is (4, 5): the swap's own read precedes
     its write.

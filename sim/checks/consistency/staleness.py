@@ -75,7 +75,7 @@ class Freshness(Check):
 def measure_staleness(history: History, *, sessions: SessionScope = "client", initial: object = None) -> Staleness:
     """Measure all reads in O(n log n).
 
-    A write counts as newer than a version if the version was already visible when the write was called.
+    A write counts as newer than the value that a read saw if that value was already visible when the write was called.
     """
     accesses = read_accesses(history, sessions, initial)
     visible_at = _visible_at(accesses)
@@ -114,7 +114,7 @@ def _percentile(numbers: list[int], percent: int) -> int:
 
 
 def _lags(writes: list[Op], reads: list[tuple[Access, int]]) -> list[Lag]:
-    """Measure the reads of one key. Each read is paired with the event at which its version became visible."""
+    """Measure the reads of one key. Each read is paired with the event index at which its value became visible."""
     calls = [op.call for op in writes]
     by_ret = sorted((op.ret, i) for i, op in enumerate(writes) if op.ret < NEVER_RETURNED)
     times = {op.ret: op.ret_ns or 0 for op in writes}

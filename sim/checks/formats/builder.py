@@ -65,5 +65,5 @@ class HistoryBuilder:
         for row, identity in self._reused:
             columns.process[row] = numbers.setdefault(identity, self._max_process + 1 + len(numbers))
         columns.op = array("q", range(len(columns.call)))
-        columns.epoch = array("i", bytes(4 * len(columns.call)))  # the epoch counts fault changes; 0 in imports
+        columns.epoch = array("i", bytes(4 * len(columns.call)))  # fault starts and ends so far; 0 for a file
         return History.from_columns(columns, self._clients, self._verbs, self._keys, self._values)

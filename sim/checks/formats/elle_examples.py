@@ -32,7 +32,7 @@ def with_processes(entries: Iterable[FileEvent]) -> Iterator[FileEvent]:
 
 
 def _one_at_a_time(entries: list[FileEvent]) -> Iterator[FileEvent]:
-    """Require that calls and completions alternate. Without processes, nothing else can pair them."""
+    """Require that calls and completions alternate. Without processes, there is no other way to pair them."""
     for position, entry in enumerate(entries):
         if (entry.type == "invoke") != (position % 2 == 0):
             raise _missing_process(entry)

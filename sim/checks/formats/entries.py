@@ -27,7 +27,7 @@ class Absent:
 
 
 NO_PROCESS: Final = ""
-"""A placeholder for a missing process. The examples in Elle's documentation name none."""
+"""A placeholder for a missing process. The examples in Elle's documentation do not name processes."""
 
 ABSENT: Final = Absent()
 """Marks a missing `result` field. None would not work, because None is a valid result."""

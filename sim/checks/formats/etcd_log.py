@@ -24,7 +24,7 @@ from sim.checks.history import History
 VERBS = ("read", "write", "cas")
 _EVENT = re.compile(r"INFO\s+jepsen\.util\s+-\s+([0-9]+|:[a-z-]+)\s+(:.*)")
 _MODERN_EVENT = re.compile(r".*\bjepsen\.util(?::|\s+-)?\s+([0-9]+|:[a-z-]+)\s+(:(?:invoke|ok|fail|info)\s+:.*)")
-"""Since 2020, each line also names its time and thread. The logger's configuration decides which comes first."""
+"""Since 2020, each line also names its time and thread. The logger's configuration decides their order."""
 _LOG = re.compile(r"[A-Z]+\s+jepsen\.|.*\b(?:INFO|WARN|ERROR|DEBUG)\b.*\bjepsen\b")
 _MAP = re.compile(r'\s*\{\s*[:"]')
 _EXAMPLE = "INFO  jepsen.util - 0 :invoke :read nil"
@@ -116,8 +116,8 @@ def _expected_value(entry: FileEvent) -> str:
 def prepared(history: History) -> History:
     """Prepare a history for export by dropping the writes and cas operations that failed without effect.
 
-    In this format, a failed cas means that the register held another value. Exporting a cas that merely had no effect
-    would make a false claim. Raises FormatError if the history has several keys.
+    In this format, a failed cas means that the register held another value. That claim would be false for a cas that
+    failed for another reason. Raises FormatError if the history has several keys.
     """
     if len(history.keys) > 1:
         message = f"a history of {len(history.keys)} keys, which the format etcd does not have"

@@ -51,4 +51,4 @@ class Set:
 
 
 Atom = bool | int | float | Decimal | Fraction | str | Keyword | Symbol | Char | None
-Form = Union[Atom, Tagged, Map, Set, tuple["Form", ...]]  # noqa: UP007 - a name in quotes takes no |
+Form = Union[Atom, Tagged, Map, Set, tuple["Form", ...]]  # noqa: UP007 - | cannot join a quoted name

@@ -1,7 +1,7 @@
 """Reads and writes Jepsen's ``history.edn``: a map for each event, one per line or all in one vector.
 
-Source: https://github.com/jepsen-io/history. Exports use plain EDN and the verbs of Knossos' models. These extra fields
-preserve what Jepsen's own fields cannot express. Other tools ignore them.
+Source: https://github.com/jepsen-io/history. Exports use plain EDN and the verbs of Knossos' models. The extra fields
+below preserve what Jepsen's own fields cannot express. Other tools ignore them.
 
 * ``:sim/result``: the result, if it cannot be derived from the value.
 * ``:sim/client``: the name of the client.

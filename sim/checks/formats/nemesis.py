@@ -1,8 +1,8 @@
 """Derives the intervals in which faults were active from the events of the nemesis, Jepsen's fault injector.
 
 The nemesis logs each action twice, at its start and at its completion. The fault lasts until a different action ends
-it: for example, ``resume`` ends ``pause``. This project's exports have one ``start`` and one ``stop`` event for each
-fault.
+it: for example, ``resume`` ends ``pause``. Histories that this simulator exports are simpler: each fault has one
+``start`` event and one ``stop`` event.
 """
 
 from collections.abc import Sequence

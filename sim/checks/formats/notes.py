@@ -1,4 +1,4 @@
-"""Side results of reading a history file: the events of the nemesis, and notes on how ambiguous input was read.
+"""What a reader returns besides the history: the events of the nemesis, and notes on how ambiguous input was read.
 
 The nemesis is Jepsen's fault injector.
 """
@@ -41,7 +41,7 @@ class InterpretationCounts:
     keys: int = 0
     """Keys that were extracted from [key value] pairs."""
     ambiguous: bool = False
-    """Whether the values may be [key value] pairs, although no call proves it."""
+    """Whether the values may be [key value] pairs, although the calls do not prove it."""
     time_decrease_line: int | None = None
     """The first line whose timestamp decreases."""
 

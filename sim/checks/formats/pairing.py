@@ -92,8 +92,8 @@ class Pairing:
     def _check_time(self, entry: FileEvent, time: int, process: int) -> None:
         """Reject a time that decreases within one process.
 
-        A decrease between different processes gives only a note, because the file might be their logs joined end to
-        end.
+        If the time decreases between different processes, only add a note: the file might be a concatenation of their
+        logs.
         """
         if time < self._latest_time:
             before = self._last_timed_event.get(process)

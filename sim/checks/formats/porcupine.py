@@ -47,7 +47,7 @@ def prepared(history: History) -> History:
 
 
 def line_of(entry: FileEvent) -> str:
-    """Format an event with the exact spacing that Porcupine's parser needs. An unknown outcome gives no line."""
+    """Format an event with the exact spacing that Porcupine's parser needs. Omit ``info`` completions."""
     if not isinstance(entry.process, int):  # not a client, but the fault injector
         return f"{{:process :{entry.process}, :type :info, :f :{entry.f}, :value {to_edn(entry.value)}}}\n"
     if entry.type == "info":

@@ -47,7 +47,7 @@ class Format:
 LARGE = 100_000
 """Texts of at least this many characters use the fast reader. Below that, importing numpy costs more than it saves."""
 _ALWAYS_LOST = "epochs, records, results of operations that failed"
-"""An operation's epoch counts the fault starts and ends before its call. Its record is its position in the trace."""
+"""An operation's epoch is how often faults started or ended before its call. Its record is its position in a trace."""
 _LOST_IN_LOGS = "names of clients, times"
 
 FORMATS: Mapping[str, Format] = MappingProxyType({

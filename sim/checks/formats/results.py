@@ -10,7 +10,7 @@
 | any other | value | the same, or nil | value | None |
 | any other | value | another one | value | the other one |
 
-A field `result` in the completion overrides this table. The field also marks a compare-and-swap (cas) that failed
+A field `result` in the completion overrides this table. That field also marks a compare-and-swap (cas) that failed
 because it found a different value: ``{"type": "fail", "f": "cas", "value": [1, 2], "result": false}``. Instead of
 false, `result` may hold the value that the cas found.
 

@@ -36,7 +36,7 @@ class Decision:
     exceeded_limit: str = ""
     """``clock`` or ``memory`` if that limit ended the search. The verdict is then not reproducible."""
     witnesses: tuple[tuple[Subhistory, Sequence[int]], ...] = field(default=(), repr=False)
-    """Parts that passed, each with the legal order of its operations that proves it."""
+    """The parts that passed. Each comes with a legal order of its operations, as proof."""
     failed: tuple[tuple[Subhistory, PartResult], ...] = ()
     """The parts that failed. By default the check stops at the first one."""
 

@@ -1,8 +1,8 @@
 """Explains why the operations on one object are not linearizable, in a form that can be checked by hand.
 
-An algorithm that is specific to the data type supplies a certificate: a few operations that contradict each other. If a
-general search found the violation instead, the explanation names the first illegal return. That is the earliest point
-at which no legal order is left.
+If an algorithm for the specific data type found the violation, there is a certificate: a few operations that contradict
+each other. If a general search found it, the explanation names the first illegal return: the earliest return after
+which the operations have no legal order.
 """
 
 from collections.abc import Callable, Hashable
@@ -53,7 +53,7 @@ def format_part(part: Subhistory) -> str:
 
 
 class _CertificateText:
-    """Formats a certificate. The method for each kind returns (sentence, reasons, revealing operation).
+    """Formats a certificate. Each kind of violation has a method that returns (sentence, reasons, revealing operation).
 
     A certificate names operations by index. The index -1 stands for the creation of the object, or for a missing
     operation. For each (a, b) in `real_time_pairs`, a returned before b was called. `op_groups` are groups of related

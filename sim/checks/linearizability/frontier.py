@@ -29,7 +29,7 @@ class _Config(NamedTuple):
 
     state: int
     applied_pending: int
-    """The pending operations that have taken effect, as bits. When an operation returns, its bit (slot) is reused."""
+    """The pending operations that have taken effect, as bits. A bit (slot) is reused once its operation returns."""
     applied_unknown: int
     """The operations of unknown outcome that have taken effect, as bits."""
     order: _Order
@@ -76,7 +76,7 @@ class Steps(Protocol):
 
 
 class Configurations:
-    """The configurations that are possible after the events so far. A violation leaves none: `bool()` is False."""
+    """The configurations that are possible after the events so far. After a violation, this object is false."""
 
     def __init__(self, automaton: Steps) -> None:
         self._automaton = automaton

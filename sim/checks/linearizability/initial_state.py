@@ -1,4 +1,4 @@
-"""Checks the linearizability of objects that do not start empty, by prepending operations that write the state."""
+"""Checks the linearizability of objects that do not start empty, by prepending writes of the initial state."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
@@ -62,7 +62,7 @@ def with_initial_value(history: History, spec: Spec, value: object) -> tuple[His
 
 
 def guess_initial_value(part: Subhistory, spec: Spec) -> object:
-    """Try the first value read as the initial value. Return it if the part is then linearizable, or else None."""
+    """Try the first value read as the initial value. Return it if `part` is then linearizable, or else None."""
     value = spec.first_value_read(part.ops) if isinstance(spec, MultiRegister) else _first_result(part, spec)
     if value is None or value is False or isinstance(spec, Bank):
         return None

@@ -1,7 +1,7 @@
 """Reduces the non-linearizable operations on one object to a small counterexample.
 
-It is not enough that the remainder still fails: deleting a write can make a correct read look wrong. So only the
-following steps are used. None of them can turn a linearizable history into a failing one.
+Deleting arbitrary operations is unsound, even if the rest still fails: without its write, a correct read looks wrong.
+So only the following steps are used. None of them can turn a linearizable history into a failing one.
 
 1. Cut the history after the return that reveals the violation.
 2. Delete read-only operations.
@@ -29,7 +29,7 @@ _TOTAL_BUDGET = 200_000
 
 @dataclass(frozen=True, slots=True)
 class Minimal:
-    """A reduced part that still fails. The failure does not depend on the returns of the `weakened` operations."""
+    """Operations that still fail. The failure does not depend on the returns of the `weakened` ones."""
 
     part: Subhistory
     weakened: tuple[int, ...]
@@ -47,7 +47,7 @@ def minimise(
 
 
 def provably_fails(part: Subhistory, spec: Spec, budget: Budget | None = None) -> bool:
-    """Return whether one of the two searches proves that the part is not linearizable."""
+    """Return whether a depth-first or a breadth-first search proves that the part is not linearizable."""
     budget = budget or Budget(_ATTEMPT_BUDGET)
     spec = spec.for_part(part)
     limit = min(_ATTEMPT_BUDGET, budget.left)

@@ -4,8 +4,8 @@ For each key the checker keeps all possible configurations. A configuration is a
 operations that led to it. The checker processes a call only after the operation has returned or timed out. So it lags
 by at most one client timeout. Any violation that it finds is also a violation of the complete history.
 
-The checker gives up if the work per operation grows too large, as for a queue that is never empty. The check at the end
-of the run then decides.
+The checker gives up if the work per operation grows too large, as for a queue that is never empty. The verdict is then
+left to the full check at the end of the run.
 """
 
 from collections import deque

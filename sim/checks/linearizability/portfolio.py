@@ -8,8 +8,8 @@ The history is split into parts, usually one for each key. Each part goes throug
 3. Depth-first (``search``) and breadth-first (``frontier``) search in turns. The parts share one budget of search
    states. In each round every part gets a slice of the budget, and the slice doubles from round to round.
 
-A pass comes with a legal order (the witness), which the checker replays. A failure can come with a short proof (the
-certificate), which the checker verifies. If either is invalid, the checker has a bug and raises AssertionError.
+If a part passes, it has a legal order (the witness), which the checker replays. If it fails, it may have a short proof
+(the certificate), which the checker verifies. If either is invalid, the checker has a bug and raises AssertionError.
 """
 
 from bisect import bisect_left

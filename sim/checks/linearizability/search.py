@@ -4,14 +4,15 @@ Wing and Gong, "Testing and Verifying Concurrent Objects" (1993); Lowe, "Testing
 reductions keep the search small. Each is sound for every specification.
 
 window: Operations are sorted by call. `base` is the first completed operation that is not yet linearized. A bit mask
-marks the linearized operations after `base`. Concurrency bounds the size of the mask.
+marks the linearized operations after `base`. The size of the mask depends only on how many operations overlap `base`.
 
-eager: A legal read that may come next is linearized without branching. It changes no state and nothing must precede
-it, so any solution can be reordered to start with it.
+eager: A legal read that may come next is linearized without branching. It changes no state, and no remaining operation
+has to precede it, so any solution can be reordered to start with it.
 
 unknown: An operation of unknown outcome is optional, and is used only if it changes the state. The search skips a
-configuration that it has already reached with only a subset of these optional operations. Among equivalent operations
-it tries only one. It picks the earliest call if their outcome is unknown, and the earliest return if they completed.
+configuration (the linearized operations and their state) if it has reached the same one before, using a subset of the
+optional operations. Among equivalent operations it tries only one: the first to be called if their outcome is unknown,
+and the first to return if they completed.
 
 abstract: States are merged if no operation can distinguish them.
 

@@ -121,7 +121,7 @@ class _Verifier:
         return value[0] if value and any(map(self._is_put, self._writers.get(value[0], ()))) else None
 
     def _rank_in_block(self, index: int, value: Tokens) -> int:
-        """Return an operation's rank in its block: 2n for the write of the nth token, 2n + 1 for a read of n tokens."""
+        """Return an operation's rank in its block: 2n if it wrote the nth token, and 2n + 1 if it read n tokens."""
         if index == CREATION:
             return 0
         op = self._ops[index]

@@ -1,7 +1,7 @@
 """Verifies certificates: small proofs that the history of a register is not linearizable.
 
-No code is shared with the checkers that produce the certificates. Each check returns the flaw in the certificate, or an
-empty string if it is valid.
+No code is shared with the checkers that produce the certificates. The verifier returns the flaw in the certificate, or
+an empty string if it is valid.
 
 A block starts with a write, its root. It continues with the chain of compare-and-swaps that starts from the written
 value. It also includes the reads of all values in that chain.

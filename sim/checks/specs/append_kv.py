@@ -70,7 +70,7 @@ class AppendKv(Spec):
         return appends.decide(part, text=self._text)
 
     def abstraction(self, part: Subhistory) -> Callable[[State], State]:
-        """Return a function that merges search states. Lists that are a prefix of no read all become one state."""
+        """Return a function that merges search states: all lists that no read begins with become one state."""
         observed: dict[object, None] = {}
         for value in self._values_read(part):
             for length in range(len(value), -1, -1):

@@ -68,7 +68,7 @@ class Counter(Spec):
 
 
 class _ReadBounds:
-    """Computes the lowest and highest sum that a read can see. Each of the `adds` is (call, return, amount)."""
+    """Computes the lowest and highest sum that a read can see. Each item of `adds` is (call, return, amount)."""
 
     def __init__(self, adds: list[tuple[int, int, int]]) -> None:
         self._low = (

@@ -27,7 +27,7 @@ class MultiRegister(Spec):
     """The (key, value) pairs that the history reads; None until the history is known."""
 
     def for_history(self, history: History) -> tuple[History, Spec]:
-        """Note which values are read. If the operations have their own `key`, give each key a separate register set."""
+        """Note which values are read. If the operations also have an `op.key`, each such key gets its own registers."""
         spec = copy(self)
         steps = (step for op in history if op.outcome != "fail" for step in _steps_of(op))
         spec._values_read = frozenset((key, strict_key(value)) for verb, key, value in steps if verb != _WRITE)

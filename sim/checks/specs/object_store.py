@@ -112,11 +112,11 @@ class _Translator:
                 self._keys |= {strict_key(key): key for key, _ in map(self._key_and_etag, op.result)}
 
     def ops(self) -> Iterator[Op]:
-        """Yield the register operations in call order. Each read of a `list` gets its own process and event indices."""
+        """Yield the register operations in call order. A `list` becomes one read per key, each in a new process."""
         next_process = 1 + max((op.process for op in self._history), default=0)
         scale = len(self._keys) + 1 if self._history.verbs.find("list") >= 0 else 1
         for op in self._history:
-            # Spread the event indices to make room for those reads.
+            # Spread the event indices, so that each read of a `list` gets its own.
             scaled = replace(op, call=op.call * scale, ret=op.ret if op.ret == NEVER_RETURNED else op.ret * scale)
             if op.f != "list":
                 yield self._translate(scaled)
@@ -152,8 +152,8 @@ class _Translator:
     def _is_unattributed(self, op: Op, etag: object) -> bool:
         """Return whether the etag may come from some put of unknown outcome.
 
-        The content behind such an etag is unknown. To avoid false alarms, the translation then claims less about the
-        operation.
+        The content behind such an etag is unknown. To avoid false alarms, an operation that names the etag is
+        translated into one that does not depend on the version.
         """
         return (strict_key(op.key), strict_key(etag)) not in self._contents and self._has_unknown_puts
 
@@ -200,8 +200,8 @@ def _infer_etags(
     Return two mappings: operation id -> inferred etag, and (key, etag) -> replacement etag.
 
     If several such puts wrote the same content, nothing shows which put made which version. The replacement etags
-    therefore merge those versions into one. The exception is a violation: clients read more versions than the puts so
-    far could have made. Those versions stay distinct, so that the check finds the violation.
+    therefore merge those versions into one. But if clients read more versions than the puts so far could have made,
+    that is a violation. The versions then stay distinct, so that the check finds it.
     """
     puts_without_etag: dict[tuple[object, object], list[Op]] = {}
     seen: dict[object, int] = {}

@@ -21,11 +21,11 @@ State = Hashable
 
 
 Action = tuple[str, object, object]
-"""Verb (the name, `op.f`), argument and result of an operation."""
+"""An operation as (verb, argument, result). The verb is the operation's name, `op.f`."""
 
 
 class Together(NamedTuple):
-    """The parts of an operation that touches several objects. The checker merges them into one part."""
+    """The names of several objects that one operation touches. The checker puts these objects into one part."""
 
     parts: tuple[Hashable, ...]
 
@@ -49,7 +49,7 @@ class SweepResult:
     undecided: list[int]
     """All other keys, as indices into `history.keys`."""
     order: Sequence[int] = ()
-    """The replayed witness, as rows of the history."""
+    """The witness for the keys that passed, as rows of the history. It has been replayed."""
     suspects: Mapping[int, list[int]] = field(default_factory=dict)
     """For some keys in `undecided`, the rows that conflict with each other."""
 

@@ -12,9 +12,9 @@ Kind = Literal["ww", "wr", "rw", "session", "realtime"]
 class Edge(IntEnum):
     """The type of an edge in the dependency graph.
 
-    `INFERRED` orders two versions of a key by assuming that reads never go backwards. Weak levels do not promise that,
-    so such an edge is used only for snapshot isolation and stronger levels. `ORDER` is session order or real-time
-    order.
+    `INFERRED` orders two versions of a key by assuming that reads never go backwards. Weak isolation levels do not
+    promise that, so such an edge is used only for snapshot isolation and stronger levels. `ORDER` is session order or
+    real-time order.
     """
 
     WW = 0
@@ -47,12 +47,12 @@ class Dependency:
     that element was never read, the index is the length of the longest list.
     """
     needs: Literal["", "session", "realtime"] = ""
-    """Set if the values alone do not order the two versions. It names the assumption that does."""
+    """The assumption that puts the two versions of `key` in order; empty if their values suffice."""
 
 
 @dataclass(frozen=True, slots=True)
 class Anomaly:
-    """An anomaly with its name from the literature and an explanation. `cycle` is empty if it involves none."""
+    """An anomaly with its name from the literature and an explanation. Some anomalies have no `cycle`."""
 
     name: str
     transactions: tuple[int, ...]

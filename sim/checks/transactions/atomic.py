@@ -1,9 +1,9 @@
 """Finds fractured reads and lost updates in a history of transactions.
 
-A read is fractured if a transaction sees one write of a transaction W, but reads another key as it was before W wrote
-it (Bailis and others, "Scalable Atomic Visibility with RAMP Transactions", 2014). If the reader sees W's write first
-and the old version later, W was observed and then vanished. Monotonic atomic view forbids that ("Highly Available
-Transactions", 2013).
+A read is fractured if the reader sees one write of a transaction W, but misses W's write to another key (Bailis and
+others, "Scalable Atomic Visibility with RAMP Transactions", 2014). If the reader first sees a write of W and later
+misses one, W was observed and then vanished. Monotonic atomic view forbids that ("Highly Available Transactions",
+2013).
 """
 
 from collections.abc import Container, Hashable, Iterator, Sequence

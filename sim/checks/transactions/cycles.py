@@ -11,8 +11,8 @@ Strongly connected components decide in linear time whether there is a cycle of 
 finds one.
 
 Snapshot isolation forbids the third class (Cerone and Gotsman, "Analysing Snapshot Isolation", 2016). To find that
-class, the search gives each transaction a second node. Every anti-dependency leads from a second node to a first node.
-So no path has two anti-dependencies in a row.
+class, the search gives each transaction a second node. Other edges enter a second node, which leads on to the first
+node. An anti-dependency leaves a second node and enters a first node. So no path has two anti-dependencies in a row.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence

@@ -73,8 +73,9 @@ def describe_cycle(
 def _name(edges: Sequence[Edge], *, assumes_order: bool) -> str:
     """Name a cycle by its edge types. `assumes_order` means that it relies on session or real-time order.
 
-    An INFERRED edge is a version order that no read shows directly. A cycle with such an edge is a fractured read if it
-    has no anti-dependency and `assumes_order` is false. It then relies only on reads being atomic.
+    An INFERRED edge is a version order that no read shows directly. Suppose that a cycle has such an edge but no
+    anti-dependency, and `assumes_order` is false. The cycle then relies only on reads being atomic, so it is named a
+    fractured read.
     """
     rw = edges.count(Edge.RW)
     if rw > 1:

@@ -1,6 +1,6 @@
 """The dependency graph of transactions (Adya 1999, section 4.2).
 
-Nodes are numbered. The transactions come first. The others are helper nodes that keep the number of
+Nodes are numbered. The transactions come first. The remaining ones are helper nodes that keep the number of
 edges linear. For example, a barrier node stands for an instant. Transactions that returned earlier point to the
 barrier, and the barrier points to transactions that were called later.
 
@@ -119,7 +119,7 @@ def add_order_edges(
 ) -> None:
     """Add session order or real-time order among the `candidates` (default: all transactions).
 
-    A transaction of unknown outcome precedes nothing, because it may take effect at any time.
+    These orders put nothing after a transaction of unknown outcome, because it may take effect arbitrarily late.
     """
     chosen = range(len(transactions)) if candidates is None else candidates
     txns = [txn for txn in chosen if transactions[txn].outcome != "fail"]

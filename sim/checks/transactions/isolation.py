@@ -27,12 +27,12 @@ from sim.world.garbage import infrequent_gc
 STRICTEST = "strict-serializable"
 
 _SHORT_CYCLE_LENGTH = 4
-"""If all cycles are longer than this, the check also looks for a pair that violates session or real-time order."""
+"""If all cycles are longer than this, also look for two transactions that violate session or real-time order."""
 
 
 @dataclass(frozen=True, slots=True)
 class Isolation:
-    """The outcome of a check. `excluded` lists the levels that are ruled out. `open` lists the strongest that remain.
+    """The outcome of a check. `excluded` lists the levels ruled out, and `open` the strongest levels that remain.
 
     `status` refers to the requested `level`. It is unknown if the budget ran out. It is also unknown if the completed
     transactions read nothing but their own writes.

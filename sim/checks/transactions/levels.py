@@ -7,8 +7,8 @@ Sources:
 * Read atomic: Bailis and others, "Scalable Atomic Visibility with RAMP Transactions" (2014).
 * Sessions: Crooks and others, "Seeing is Believing" (2017).
 
-These histories have no predicate reads. Repeatable read is therefore as strict as serializable, and in particular
-forbids fractured reads.
+The histories that are checked have no predicate reads. Repeatable read is therefore as strict as serializable, and in
+particular forbids fractured reads.
 """
 
 from collections.abc import Iterable

@@ -49,7 +49,7 @@ class ListKey(VersionedKey):
         self._last = {writer: version for version, writer in enumerate(self.writer_of)}
 
     def order_unread(self, is_committed: Sequence[bool]) -> None:
-        """Place the committed appends that no read shows after all other appends."""
+        """Order the committed appends that were never read: they follow all appends that were read."""
         if len(self.writers) == len(self.longest_read):
             return
         shown = frozenset(self.longest_read)

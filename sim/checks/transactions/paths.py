@@ -11,7 +11,7 @@ from sim.checks.transactions.anomaly import AssumedOrder, Edge
 from sim.checks.transactions.graph import Graph
 
 Hop = tuple[int, int, bool | None]
-"""(transaction, next transaction, whether the edge is an anti-dependency). None allows any edge."""
+"""(transaction, next transaction, whether the edge is an anti-dependency). None means that it may be of any type."""
 
 
 class Paths:

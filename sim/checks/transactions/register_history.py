@@ -15,7 +15,7 @@ from sim.checks.values import strict_key  # 1, True and 1.0 get different keys
 
 Keys = dict[Hashable, RegisterKey]
 ExternalReads = dict[Hashable, list[tuple[int, int]]]
-"""One transaction's reads, without those of its own writes: key -> list of (version, step number)."""
+"""One transaction's reads, except those that saw its own writes: key -> list of (version, step number)."""
 
 
 def read_registers(

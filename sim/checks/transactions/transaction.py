@@ -27,7 +27,7 @@ _EXPECTED = {
 
 @dataclass(frozen=True, slots=True)
 class Transaction:
-    """One transaction. No value is written to the same key twice in a history.
+    """One transaction. A history should not write the same value to a key twice, so that a read identifies its writer.
 
     `call` and `ret` are the event indices of its call and return. `call_ns` and `ret_ns` are their times.
     """
@@ -70,7 +70,7 @@ def as_list(value: object) -> List:
 
 
 def object_kind_of(transactions: Iterable[Transaction]) -> str:
-    """Return LISTS or REGISTERS. The reads decide only if there are no writes. Raises HistoryError for a mix."""
+    """Return LISTS or REGISTERS. Look at the writes, or else at the reads. Raises HistoryError for a mix."""
     return _kind([transaction.steps for transaction in transactions])
 
 
@@ -87,8 +87,8 @@ def _kind(rows: Sequence[Sequence[Step]]) -> str:
 def transactions_of(history: History, spec: str | None = LISTS, *, strict: bool = False) -> list[Transaction]:
     """Return the `txn` operations, and all others whose value is a sequence of steps, in order of call.
 
-    `spec` is LISTS, REGISTERS, or None to detect it. An operation that is not a transaction is skipped. With `strict`,
-    it raises HistoryError.
+    `spec` is LISTS, REGISTERS, or None to detect it. Operations that are not transactions are skipped. With `strict`,
+    they raise HistoryError instead.
     """
     parsed = []
     for op in history:

@@ -92,7 +92,8 @@ def transaction_name(transactions: Sequence[Transaction], txn: int) -> str:
 def which_committed(transactions: Sequence[Transaction], writers: Iterable[int]) -> list[bool]:
     """Return whether each transaction committed.
 
-    `writers` are the transactions whose writes were read. A transaction of unknown outcome committed if it is listed.
+    `writers` are the transactions whose writes were read. If such a transaction has an unknown outcome, it counts as
+    committed.
     """
     result = [transaction.outcome == "ok" for transaction in transactions]
     for txn in writers:

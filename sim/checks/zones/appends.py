@@ -1,8 +1,8 @@
 """Decides linearizability of a list with put, append and get, if the written elements (tokens) are unique.
 
 Each read shows the order of its tokens. Values that start from the same put (their root) must be prefixes of one
-another, so they form a chain. The operations of a chain are contiguous in any legal order, so they form a block. The
-module `blocks` orders the blocks. A write that was never read is a block of its own.
+another, so they form a chain. The operations of a chain are contiguous in any legal order. Such a group is called a
+block. The module `blocks` orders the blocks. A write that was never read is a block of its own.
 """
 
 from collections.abc import Hashable, Sequence
@@ -84,7 +84,7 @@ def decide(part: Subhistory, *, text: bool) -> PartResult | None:
 
 
 class _Chains:
-    """Builds the chains from the distinct values that were read, in linear time. `violation` is set on a violation."""
+    """Builds the chains from the distinct values that were read, in linear time. If that fails, `violation` is set."""
 
     def __init__(self, part: Subhistory, text: bool, *, ends_only: bool = False) -> None:
         self._part = part

@@ -4,7 +4,8 @@ A cell is a (key, value) pair with an integer id. Each successful cas (a swap) l
 finds the resulting chains. The operations on one chain form a block: they are contiguous in any legal order. The module
 `blocks` has the theory.
 
-This module only proves passes. It marks every other key as `undecided`, and the module `registers` decides those keys.
+This module can only prove that a key passes. It marks every other key as `undecided`, and the module `registers`
+decides those keys.
 """
 
 from collections.abc import Hashable, Mapping

@@ -54,7 +54,7 @@ class _Link(NamedTuple):
 def _chain(part: Subhistory, reads: list[int], add_of_element: Mapping[Hashable, int]) -> list[_Link] | Certificate:
     """Return the chain, or a certificate for an element that nobody added or for two incomparable reads.
 
-    Sets are built one at a time, because all of them together would take more memory than the history.
+    The sets are built one at a time, because all of them together would take more memory than the history.
     """
     chain: list[_Link] = []
     fork: Certificate | None = None

@@ -1,4 +1,4 @@
-"""Inserts the mismatches into a linearization of a register. A mismatch is a compare-and-swap that returned False.
+"""Inserts mismatches (compare-and-swaps that returned False) into a linearization of a register.
 
 A mismatch is legal wherever the register's value differs from the expected value.
 """

@@ -54,7 +54,7 @@ def find_order(
 def _assign_unknown(
     part: Subhistory, elements: Sequence[Element], empty: Sequence[int], unknown: Sequence[int]
 ) -> list[Element] | None:
-    """Some elements must have left the queue, but no dequeue returned them. Give each a dequeue of unknown outcome."""
+    """Assign a dequeue of unknown outcome to each element that must have left the queue but was never returned."""
     later = sorted([(element.enqueue_call, element.dequeue_ret) for element in elements if element.dequeue >= 0] + [
         (part.call[i], part.ret[i]) for i in empty
     ])  # fmt: skip
@@ -116,7 +116,7 @@ class _EmptyTimes:
 
 
 def _sort_elements(elements: list[Element]) -> list[Element] | None:
-    """Sort the elements consistently with real time, or return None. Ties go to the earliest dequeue return."""
+    """Sort the elements consistently with real time, or return None. Prefer the element whose dequeue returns first."""
     waiting = sorted(elements, key=lambda element: element.enqueue_call)
     by_enqueue = sorted(elements, key=lambda element: element.enqueue_ret, reverse=True)
     by_dequeue = sorted(elements, key=lambda element: element.dequeue_ret, reverse=True)

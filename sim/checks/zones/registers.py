@@ -211,7 +211,7 @@ class Clusters:
 
 
 def group_by_value(accesses: Accesses) -> list[list[int]]:
-    """Group the operations by value, and join the two values of each swap. Any FAILED_CAS prevents grouping."""
+    """Group the operations by value, and join the two values of each swap. Return [] if any cas returned False."""
     if any(access.kind == FAILED_CAS for access in accesses.all):
         return []
     parent = list(range(len(accesses.values)))

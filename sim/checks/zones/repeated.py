@@ -1,9 +1,9 @@
-"""A beam search for a linearization of a register whose values repeat, in one pass over calls and returns.
+"""Looks for a linearization of a register whose values repeat, by a beam search over the calls and returns.
 
-The search keeps a few configurations. Each is a value and the pending operations that have taken effect. A write takes
-effect as late as possible: when the write returns, or when a read of its value returns. A read takes effect as soon as
-it is legal. The search can also hide a write, by placing it just before a concurrent write. No read then sees the
-hidden value.
+The search keeps a few configurations. Each consists of the register's value and the pending operations that have taken
+effect. A write takes effect as late as possible: when the write returns, or when a read of its value returns. A read
+takes effect as soon as it is legal. The search can also hide a write, by placing it just before a concurrent write. No
+read then sees the hidden value.
 
 The caller must validate the order by replaying it. If the search finds no order, one may still exist.
 """
