@@ -79,9 +79,9 @@ class Attribution:
 
 
 def attribute(case: SeededScenario, tester: CandidateTester, seeds: int = 0) -> Attribution:
-    """Classify the faults of a failing scenario. The scenario must list its faults, and draw none at random.
+    """Classify the faults of a failing scenario. The scenario must list its faults, and must not draw any at random.
 
-    Also run `seeds` more seeds with and without each needed fault, and compare the failure counts.
+    For each needed fault, also compare how many further seeds fail with and without it. `seeds` says how many to run.
     """
     faults = case.faults
     fails_without = [

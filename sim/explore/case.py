@@ -24,7 +24,8 @@ YamlMapping = dict[str, Any]
 class SeededScenario:
     """A scenario as JSON text, and its seed. `path` names the scenario in error messages.
 
-    The order of keys is preserved, because the order in a workload's `mix` affects the random draws.
+    The order of keys is preserved, because the order of the operations in a workload's `mix` affects which ones are
+    drawn.
     """
 
     text: str
@@ -95,7 +96,7 @@ class SeededScenario:
 
     @property
     def settle_ns(self) -> int:
-        """The length of the settle phase, the end of the run in which all faults are healed."""
+        """The length of the settle phase, which is the last part of the run and has no faults."""
         return DURATION.parse(self.data.get("settle", "0s"))
 
     @property

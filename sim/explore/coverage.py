@@ -2,10 +2,10 @@
 
 A feature is the hash of one of these:
 
-* a message type that was delivered, or lost for some reason
+* a message type, and whether it was delivered or why it was lost
 * two event types that one node emitted in succession
 * an event type and its count, rounded to a power of two
-* a fault kind and the last event of its target
+* a fault kind and the last event that the targeted node emitted
 * a kind of failure
 """
 

@@ -1,7 +1,7 @@
 """Implements `sim explain`, which analyses a failing run.
 
-It finds the faults that the failure needs, and the point at which a passing run diverges. It also computes the causal
-trace, which is the short list of trace records that led to the violation.
+It finds the faults that the failure needs, and the point at which a passing run diverges from the failing one. It also
+computes the causal trace, which is the short list of trace records that led to the violation.
 """
 
 from contextlib import suppress
@@ -162,7 +162,7 @@ def explain(
 
 
 def _with_explicit_faults(case: SeededScenario, result: Run, tester: CandidateTester) -> SeededScenario:
-    """List the run's random faults in the scenario, and confirm that the scenario still fails."""
+    """Write the run's random faults into the scenario, and confirm that the scenario still fails."""
     literal = with_literal_faults(case, result, tester.target_failure)
     failing = tester.accept_first_failing([with_literal_times(literal, result), literal])
     if failing is None:
@@ -173,7 +173,7 @@ def _with_explicit_faults(case: SeededScenario, result: Run, tester: CandidateTe
 
 
 def _without_randomness(case: SeededScenario, result: Run, tester: CandidateTester) -> SeededScenario:
-    """Use literal operations and a constant latency if the case still fails with them.
+    """Replace the random workload with its operations and make the latency constant, if the case still fails.
 
     Removing a fault then does not shift any random draw.
     """

@@ -1,8 +1,9 @@
 """Classifies failures, so that sweeps can group runs and shrinking can preserve the way in which a run fails.
 
-A kind of failure consists of the check's name, the check's category, and a variant that the check reports. Some checks
-report only a sentence. That sentence then serves as the variant, with placeholders for nodes, times and values. A crash
-is classified by the exception type and by the innermost function of the model.
+A kind of failure consists of the check's name, the check's category, and a variant: the check's own name for the way in
+which it failed. Some checks report only a sentence. That sentence then serves as the variant, with placeholders for
+nodes, times and values. An exception in the model is classified by its type and by the innermost model function in its
+traceback.
 """
 
 import re

@@ -37,7 +37,7 @@ NameCounts = tuple[tuple[str, int], ...]
 )
 @dataclass(frozen=True, slots=True)
 class RunSummary:
-    """The code, the scenario, `varied_overrides` and `seed` determine all fields except `wall_s` and `cpu_s`."""
+    """One run. Given the same code, scenario, `varied_overrides` and `seed`, only `wall_s` and `cpu_s` can differ."""
 
     varied_overrides: tuple[str, ...]
     """The scenario overrides that the sweep applied, such as ``network.loss=1%``."""
@@ -91,7 +91,7 @@ class RunSummary:
         return self.failures[0] if self.failures else None
 
     def detail_of(self, kind: FailureKind) -> str:
-        """Return the text of a failure. Later failures of a run have placeholders for nodes, times and values."""
+        """Return the text of a failure. Unless it is the first, placeholders replace its nodes, times and values."""
         return (
             self.detail if kind == self.first_failure else kind.sentence or f"{kind.check} failed too; sim run says how"
         )

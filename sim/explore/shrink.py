@@ -1,7 +1,7 @@
 """Implements `sim shrink`: reduces a failing seed to a minimal scenario that fails in the same way.
 
-The shrinker first lists the run's random faults and operations in the scenario. It then repeats its passes until no
-pass changes anything.
+The shrinker first writes the run's random faults and operations into the scenario. It then applies a series of
+reductions (passes), and repeats them until no pass changes anything.
 """
 
 from collections.abc import Callable, Iterator
@@ -103,7 +103,7 @@ def _unknown_reasons(result: Run) -> list[str]:
 
 
 _FEW_FAULTS = 8
-"""The shrinker retries at the full duration only if more faults than this remain. A retry costs many runs."""
+"""Dropping faults is retried at the original run length only if more faults than this remain. Retries are costly."""
 
 
 @dataclass(frozen=True)
@@ -208,14 +208,14 @@ class _Shrinker:
             return None
 
     def _make_explicit(self) -> SeededScenario:
-        """Write the run's faults, fault times and operations into the scenario. Skip a step that hides the failure."""
+        """Write the run's faults, fault times and operations into the scenario. Undo an edit if the run then passes."""
         result, tester = self._result, self._tester
         if result is None:
             return self._confirmed([with_drawn_faults(self._origin), self._origin], symptom="it crashes")
         case = with_literal_faults(self._origin, result, tester.target_failure)
         stopping = case.edited(lambda data: data.update(stop="violation"))
-        # Stopping at a history violation would mean checking the history after every operation, which can cost far
-        # more than finishing the run.
+        # Do not stop early if the failed check judges the history of client operations. That would mean checking the
+        # history after every operation, which can cost far more than finishing the run.
         planned = tester.accept_first_failing(
             [case] if tester.target_failure.anomaly == "history" else [stopping, case]
         )

@@ -35,7 +35,7 @@ class NothingToShrink(Exception):
 
 
 class NotReproducible(Exception):
-    """The seed fails, but passes once its random faults are listed in the scenario. The model is not to blame."""
+    """The failure was not reproduced, for example after the seed's random faults were written into the scenario."""
 
 
 @renamed_arguments(

@@ -77,8 +77,8 @@ def median_detection_time(detection_times: Sequence[DetectionTime]) -> int | Non
 def median_interval(detection_times: Sequence[DetectionTime]) -> ConfidenceInterval:
     """Return a distribution-free interval of the median, from order statistics.
 
-    A search that never found the bug is censored. The lower bound uses its actual number of runs, and the upper bound
-    treats it as infinite. Fewer than six observations give an unbounded interval.
+    A search that never found the bug is censored. For the lower bound, it counts with its actual number of runs. For
+    the upper bound, it counts as infinitely long. Fewer than six observations give an unbounded interval.
     """
     k = _median_interval_rank(len(detection_times))
     if not k:

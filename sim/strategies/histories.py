@@ -1,6 +1,6 @@
 """A Hypothesis strategy for histories of concurrent operations on one object.
 
-Each operation is invoked, takes effect and returns, and these steps interleave with those of other clients. The
+Each operation has three steps: it is invoked, takes effect, and returns. The steps of different clients interleave. The
 sequential specification computes the results, so a history is linearizable unless the caller asks for wrong results.
 If a reply is lost, the operation's outcome is unknown.
 """

@@ -1,7 +1,8 @@
 """Implements `sim doctor`: runs one seed in several variants that must all give the same fingerprint (trace hash).
 
 Each variant changes one thing that a run might depend on by accident, such as memory layout, hash seed, assertions or
-Python version. If a fingerprint differs, both runs are repeated to find the first differing trace record.
+Python version. If a variant's fingerprint differs from the baseline's, both runs are repeated to find the first
+differing trace record.
 """
 
 import gc

@@ -1,7 +1,7 @@
 """A static check of model code for sources of nondeterminism.
 
 At run time the simulator rejects calls such as `time.time()`. This check finds such calls without a run. It also finds
-set iteration, string hashes, object addresses and module-level state, which the simulator cannot intercept.
+what the simulator cannot intercept: iteration over sets, string hashes, object addresses and module-level state.
 """
 
 import ast

@@ -1,7 +1,7 @@
-"""Implements `sim replay`: repeats a saved run and finds where the two differ.
+"""Implements `sim replay`: repeats a saved run, and finds where the new run differs from it.
 
-The saved checkpoints, which are hashes of trace prefixes, bound the position of the first difference. To name the exact
-record, the replay needs the saved trace, or two new runs that differ from each other.
+The saved checkpoints, which are hashes of trace prefixes, bound the position of the first difference. To name the first
+trace record that differs, the replay needs the saved trace, or two new runs that differ from each other.
 """
 
 from collections.abc import Sequence

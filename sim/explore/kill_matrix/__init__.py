@@ -1,1 +1,1 @@
-"""Measures how quickly the checks of a model detect its mutants, which are bugs that were planted by hand."""
+"""Measures how quickly the checks of a model detect its mutants: hand-written variants with a deliberate bug."""

@@ -1,4 +1,4 @@
-"""Removes one family of faults from a scenario, to measure which families are needed to detect a planted bug.
+"""Removes one family of faults from a scenario, to measure which families are needed to detect a known bug.
 
 A family is a fault kind, such as crash. Each kind has its own random streams, so a scenario without its crashes still
 has the same partitions at the same times.

@@ -1,7 +1,7 @@
 """The results of a kill matrix: which check detects each mutant on each scenario, and after how many runs.
 
-A mutant is a bug planted in a model. `mutant.breaks` lists the checks that should detect the bug, and a run kills the
-mutant if one of those checks fails. The reference is the model without a mutant.
+A mutant is a variant of a model with a deliberate bug. `mutant.breaks` lists the checks that should detect the bug, and
+a run kills the mutant if one of those checks fails. The reference is the model without a mutant.
 """
 
 from collections import Counter
@@ -189,7 +189,7 @@ class KillMatrix:
 
     @property
     def kills_per_cpu_minute(self) -> float:
-        """Successful repetitions per minute of CPU time."""
+        """The number of repetitions that killed their mutant, per minute of CPU time."""
         spent = sum(sum(cell.cpu_s) for cell in self.cells)
         kills = sum(observation.found for cell in self.cells for observation in cell.detection_times)
         return 60 * kills / spent if spent else 0.0

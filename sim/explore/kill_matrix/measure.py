@@ -1,8 +1,9 @@
-"""Measures a kill matrix: which mutant (planted bug) is detected on which scenario, and after how many seeds.
+"""Measures a kill matrix: which mutant (deliberate bug) is detected on which scenario, and after how many seeds.
 
-A run kills a mutant if one of the checks in `mutant.breaks` fails. The search for each mutant is repeated. Each
-repetition has its own range of seeds, and ends at its first kill or when its seeds run out. The reference, which is the
-model without a mutant, runs the same scenarios at least as often. Any failure of the reference is a false alarm.
+A run kills a mutant if one of the checks in `mutant.breaks` fails. The search for each mutant is repeated several
+times. Each repetition has its own range of seeds, and ends at its first kill or when its seeds run out. The reference,
+which is the model without a mutant, runs the same scenarios at least as often. Any failure of the reference is a false
+alarm.
 """
 
 from collections import deque

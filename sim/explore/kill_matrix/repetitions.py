@@ -1,4 +1,4 @@
-"""Schedules repeated searches for planted bugs on a worker pool. Each repetition runs seeds until it finds its bug."""
+"""Schedules repeated searches for known bugs on a worker pool. Each repetition runs seeds until it finds its bug."""
 
 from collections import deque
 from collections.abc import Iterable, Sequence

@@ -1,4 +1,4 @@
-"""Chooses the scenarios in which to look for a mutant, which is a bug planted in a model on purpose."""
+"""Chooses the scenarios in which to look for a mutant, which is a variant of a model with a deliberate bug."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Compares search strategies by the number of runs that they need to detect the same mutants (planted bugs)."""
+"""Compares search strategies by the number of runs that they need to detect the same mutants (deliberate bugs)."""
 
 from collections.abc import Sequence
 from concurrent.futures import Future

@@ -1,8 +1,8 @@
 """Schedules mutation testing: runs each change of a model's source until a check fails or time runs out.
 
-The unchanged model (the reference) runs first, and records which statements each scenario and seed reach. A change gets
-only the runs that reach its statement. All undetected changes get equal CPU time. A faster machine therefore completes
-more runs, but the result of each run stays the same.
+The unchanged model (the reference) runs first, and records which statements each scenario and seed reach. A change is
+tested only with the scenarios and seeds that reach its statement. All undetected changes get equal CPU time. A faster
+machine therefore completes more runs, but the result of each run stays the same.
 """
 
 from collections.abc import Callable, Sequence
@@ -24,7 +24,7 @@ from sim.scenario.loader import LoadedScenario
 SLICE_S = 0.5
 """The length of a change's first time slice. Each later slice doubles the time spent on the change."""
 SMALL_RUN_EVENTS = 5_000
-"""A run with fewer events costs little more than loading the model."""
+"""A run with fewer events than this costs little more than loading the model."""
 REFERENCE_TIMEOUT_S = 600.0
 
 
@@ -86,7 +86,7 @@ class Campaign:
         self._on_progress = on_progress
 
     def run(self, pool: WorkerPool, seeds: int, sample: int = 0) -> None:
-        """Run seeds 1 to `seeds`, for at most `sample` changes (0: all). Finished runs survive an interrupt."""
+        """Run seeds 1 to `seeds`, for at most `sample` changes (0: all). An interrupt keeps finished runs."""
         for seed in range(1, 1 + seeds):
             self._run_references(pool, seed)
             if seed == 1:
@@ -103,7 +103,7 @@ class Campaign:
         return any(statement_id in row.coverage_features for row in self.reference_runs.values())
 
     def _drop_changes_in_check_code(self) -> None:
-        """Drop a change if no node runs its module, or if only checks reach its statement."""
+        """Drop a change if no simulated node executes its module, or if only checks reach its statement."""
         reached = {number for row in self.reference_runs.values() for number in row.coverage_features}
         modules_run_by_nodes = {
             module
@@ -220,7 +220,7 @@ class Campaign:
         """Stop a run at its first violation, and limit it to a multiple of the reference's events and time.
 
         `limits.events` counts the events of the simulator's queue, whereas `reference.events` counts trace records. For
-        the bundled models their ratio is 0.5 to 1.3, so a factor of 8 leaves ample room.
+        the bundled models the ratio of the two counts is 0.5 to 1.3, so a factor of 8 leaves ample room.
         """
         loaded, reference = self._scenarios[run_key.scenario_index], self.reference_runs[run_key]
         events = min(loaded.scenario.limits.events, 8 * reference.events + 50_000)

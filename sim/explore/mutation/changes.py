@@ -1,6 +1,6 @@
 """Generates small changes to one source module, for mutation testing.
 
-A change keeps its name when someone edits another function.
+The name of a change depends only on the function that it is in, so it stays the same when other functions are edited.
 """
 
 import ast

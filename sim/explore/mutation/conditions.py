@@ -1,4 +1,4 @@
-"""Mutation operators for conditions and numbers: dropped guards and clauses, and off-by-one bounds and quorums."""
+"""Mutation operators for conditions and numbers. They drop guards or clauses, and shift bounds or quorums by one."""
 
 import ast
 import re

@@ -1,6 +1,7 @@
 """Suggests a landmark for a line that no run reached during mutation testing.
 
-A landmark is a named condition on emitted events. With `sometimes: NAME`, a scenario requires a run to meet it.
+A landmark is a named condition on emitted events. With `sometimes: NAME`, a scenario requires that a run meets that
+condition.
 """
 
 import ast
@@ -30,7 +31,7 @@ class LandmarkHint:
 
 
 def landmark_hint_for(change: SourceChange, module: ModuleSource, model: Model) -> LandmarkHint:
-    """Suggest a landmark, based on the innermost block around the change that emits an event."""
+    """Suggest a landmark. Of the blocks around the change, use the innermost one that emits an event."""
     blocks = [
         block
         for node in ast.walk(_tree(module.source))

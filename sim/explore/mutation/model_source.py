@@ -1,6 +1,6 @@
 """Finds the source code that mutation testing may change.
 
-That is all code in a model's modules, except its checks, faults, hand-written mutants and setup code.
+That is all code in a model's modules, except its checks, faults, setup code and hand-written bugs (mutants).
 """
 
 import ast
@@ -86,7 +86,7 @@ def _callback_locations(model: Model) -> set[tuple[str, int]]:
         *model.roles.values(),
         *model.checks.values(),
     ]
-    # A landmark is a state that some run should reach. `new` creates its detector.
+    # A landmark is a state that some run should reach. `new` creates the predicate that recognises the state.
     callbacks += [landmark.new for landmark in model.landmarks.values()]
     return {(code.co_filename, code.co_firstlineno) for callback in callbacks for code in _codes(callback)}
 

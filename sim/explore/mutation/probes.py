@@ -1,6 +1,7 @@
 """Measures statement coverage for mutation testing, by compiling probes into the model.
 
-Probes work on every Python version. Only mutated statements get a probe, so the overhead is small.
+A probe is an inserted call that reports its statement as reached. This method works on every Python version. Only
+statements that can be mutated get a probe, so the overhead is small.
 """
 
 import ast

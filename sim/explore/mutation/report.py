@@ -75,7 +75,7 @@ class MutationReport:
 
     @cached_property
     def survivors(self) -> tuple[ChangeResult, ...]:
-        """The changes with which every check passes."""
+        """The changes that were run, but that no check detected."""
         return self.with_status(ChangeStatus.SURVIVED)
 
     @property

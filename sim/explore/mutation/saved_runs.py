@@ -1,4 +1,4 @@
-"""Saves the results of mutation testing in a sweep's SQLite format, so that `--resume` can skip finished runs."""
+"""Saves the runs of mutation testing in the SQLite format of `sim sweep`, so that `--resume` can skip them."""
 
 from collections.abc import Iterable
 from pathlib import Path

@@ -41,9 +41,9 @@ def deletions(text: SourceText, statement: ast.stmt, function: Function, *, is_a
 def reorderings(
     text: SourceText, block: Sequence[ast.stmt], function: Function, saving_functions: frozenset[str]
 ) -> Iterator[Edit]:
-    """Move a reply before the save that precedes it, or swap two adjacent awaits.
+    """Move a reply ahead of the preceding disk write, or swap two adjacent awaits.
 
-    `saving_functions` names the module's functions that write to disk. A call to one of them counts as a save.
+    `saving_functions` names the module's functions that write to disk. A call to one of them counts as a disk write.
     """
     for index, first in enumerate(block):
         following = [

@@ -38,7 +38,7 @@ class RunSpec:
 
 @dataclass(frozen=True)
 class MutationTask:
-    """Some runs of one mutated model. The worker makes them in order, and stops at the first failure."""
+    """Some runs of one mutated model. The worker executes them in order, and stops at the first failure."""
 
     name: str
     """The name of the mutation; empty for the reference."""

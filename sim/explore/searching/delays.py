@@ -1,8 +1,9 @@
 """Delay-bounded search: tries every message schedule that differs from a base schedule by at most k delays.
 
 See Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", POPL 2011. A delayed message gets the scenario's highest
-latency, and all others get its lowest. The search is breadth-first. It prunes a run in which every node had the same
-inputs as in an earlier run. It suits small systems, since m messages give about m²/2 schedules with two delays.
+latency, and all others get its lowest. The search is breadth-first. It does not extend a schedule in which every node
+had the same inputs as in an earlier run. The method suits only small systems, since m messages give about m²/2
+schedules with two delays.
 """
 
 from collections import deque

@@ -1,14 +1,14 @@
 """Probabilistic concurrency testing (PCT): orders messages by giving each link a random priority.
 
-A few randomly chosen messages are change points, at which the priority of their link drops.
+A few randomly chosen messages are change points: each lowers the priority of the link that it is sent on.
 
 See Burckhardt, Kothari, Musuvathi and Nagarakatti, "A randomized scheduler with probabilistic guarantees of finding
 bugs", ASPLOS 2010, and Ozkan and others, "Randomized testing of distributed systems with probabilistic guarantees",
 OOPSLA 2018.
 
-With k messages on n links, PCT hits a bug of depth d with probability at least 1 / (n k^(d-1)). Here priorities move
-messages only within the scenario's latency range, and timers keep running. The bound therefore holds only for orders
-that those latencies allow.
+With k messages on n links, PCT hits a bug of depth d with probability at least 1 / (n k^(d-1)). In this simulator,
+priorities can delay a message only within the scenario's latency range, and do not hold back timers. The bound
+therefore holds only for orders that those latencies allow.
 """
 
 from collections.abc import Sequence

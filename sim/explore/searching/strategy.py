@@ -1,7 +1,7 @@
 """The interface of search strategies.
 
-A strategy proposes a batch of scenarios and seeds to run. It receives their results in the same order, so a search does
-not depend on the number of workers.
+A strategy proposes a batch of scenarios and seeds to run. It receives the results in the order of the proposals, so a
+search does not depend on the number of workers.
 """
 
 from collections.abc import Sequence

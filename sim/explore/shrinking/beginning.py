@@ -33,7 +33,7 @@ def with_last_span_only(case: SeededScenario, span: int) -> SeededScenario:
 
 
 def _end_of(fault: YamlMapping) -> int:
-    """Return when a fault ends. A fault without literal times counts as endless."""
+    """Return when a fault ends. A fault without a fixed start and duration counts as endless."""
     at, duration = time_ns_of(fault, "at"), time_ns_of(fault, "for")
     return 1 << 62 if at is None or duration is None else at + duration
 

@@ -112,10 +112,10 @@ def with_literal_operations(case: SeededScenario, run: Run) -> SeededScenario | 
 
 
 def with_literal_steps(case: SeededScenario, run: Run) -> SeededScenario | None:
-    """Replace the workload with the script steps that clients took. Return None if a scenario cannot express them.
+    """Replace the workload with the steps that clients took. Return None if a scenario cannot express them.
 
-    A step is an instruction from the workload to a client. A client may record operations that differ from its steps.
-    `with_literal_operations` reads the recorded operations, so it cannot reproduce such a run.
+    A step is an instruction from the workload to a client. The operations that a client records in the history may
+    differ from its steps. `with_literal_operations` reads the history, so it cannot reproduce such a run.
     """
     systems = case.data["systems"]
     entries: list[YamlMapping] = []

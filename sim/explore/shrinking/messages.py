@@ -1,7 +1,7 @@
 """Turns the randomly lost or delayed messages of a run into short link faults, for shrinking.
 
-On a random network, removing an operation changes which messages are lost or late. A listed fault keeps hitting the
-same message, and the shrinker can remove it like any other fault.
+On a random network, removing an operation changes which messages are lost or late. A fault with a fixed link and time
+keeps hitting the same message, and the shrinker can remove it like any other fault.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,4 @@
-"""Removes network effects, such as loss or variable latency, from a failing scenario, and describes the rest."""
+"""Removes network effects, such as loss or variable latency, from a failing scenario. Describes those that remain."""
 
 from collections.abc import Iterator, Sequence
 
@@ -50,7 +50,7 @@ def _simpler_networks(network: YamlMapping) -> Iterator[YamlMapping]:
 
 
 def _constant_latency(latency: object) -> object:
-    """Return a distribution's median if it names one, or else its minimum. A non-distribution gives BASE_LATENCY."""
+    """Return a distribution's median if it names one, or else its minimum. Other values give BASE_LATENCY."""
     if not isinstance(latency, dict):
         return BASE_LATENCY
     ((_, parameters),) = latency.items()

@@ -1,4 +1,4 @@
-"""A shrinking pass that replaces the random loss and latency of a failing scenario with literal faults.
+"""A shrinking pass that replaces the random loss and latency of a failing scenario with explicit link faults.
 
 Later passes can then remove a fault or an operation without shifting the network's random draws.
 """

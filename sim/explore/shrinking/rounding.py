@@ -1,6 +1,6 @@
 """A shrinking pass that rounds the times and latencies of a failing scenario, to make it easier to read.
 
-Times are only rounded down, so that this never undoes an earlier reduction.
+Times are only rounded down, so that this pass never undoes an earlier reduction.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""Tests for the shrinker whether smaller candidates of a scenario still show a given failure.
+"""Runs the shrinker's candidates (smaller versions of a scenario), to see whether they still show a given failure.
 
 Candidates run in parallel, but their results are used in order, so the number of workers does not affect the outcome.
 Results are cached.

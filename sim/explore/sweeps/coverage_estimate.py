@@ -1,7 +1,7 @@
 """Estimates how much of a scenario's behaviour its runs have not shown yet.
 
-A feature is a hashed fact about a run, such as "this message type was lost". A behaviour class is a distinct set of
-features. The estimates hold only for the distribution of runs that the scenario defines.
+A feature is a hashed fact about a run, such as "this message type was lost". Runs with the same set of features form a
+behaviour class. The estimates hold only for the distribution of runs that the scenario defines.
 """
 
 from collections import Counter

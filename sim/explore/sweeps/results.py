@@ -1,7 +1,8 @@
 """Stores sweep results in one SQLite file per scenario, with one row per run. Only the main process writes.
 
-The primary key is (scenario hash, code hash, point, seed), where a point is a tuple of scenario overrides. Results of
-other versions stay in the file under their own keys. Each batch of rows is one transaction, and so survives a crash.
+The primary key is (scenario hash, code hash, point, seed), where a point is a tuple of scenario overrides. Results for
+other versions of the scenario or the code stay in the file under their own keys. Each batch of rows is one transaction,
+and so survives a crash.
 """
 
 import json
@@ -19,7 +20,8 @@ from sim.scenario.loader import LoadedScenario
 
 SCHEMA_VERSION = 1
 
-# The columns hold the fields of `RunSummary`, except a hash that only searches need. Some columns have shorter names.
+# The columns hold the fields of `RunSummary`, except `input_order_hash`, which only `sim search` needs.
+# Some columns have shorter names than their fields.
 _COLUMN_OF_FIELD = {
     "varied_overrides": "point",
     "as_expected": "met",
@@ -52,7 +54,7 @@ class SweepKey:
 
 @dataclass(frozen=True)
 class SavedScenario:
-    """The scenario that produced the rows of a key. It is stored in the table `orders`."""
+    """The scenario that produced the rows with this `key`. It is stored in the table `orders`."""
 
     key: SweepKey
     path: str

@@ -37,7 +37,7 @@ _UNITS: tuple[tuple[Kind, Callable[[int], str]], ...] = (
 
 @dataclass(frozen=True)
 class RangeAxis:
-    """The range of one setting. `low` and `high` are integers in its base unit, and `format` formats them."""
+    """The range of one setting. `low` and `high` are integers in a base unit such as ns; `format` prints them."""
 
     path: str
     low: int

@@ -1,6 +1,7 @@
 """Summarises a sweep, which runs one scenario with many seeds.
 
-The summary gives the rate of each kind of failure, and lists the faults and required states that never occurred.
+The summary gives the rate of each kind of failure, and lists what the scenario asks for but no run had: faults, and
+states that a `sometimes:` check requires.
 """
 
 from collections import Counter
@@ -165,8 +166,8 @@ def sweep_exit_status(sweep: Sweep, summary: SweepSummary) -> int:
 
     If the scenario expects a violation, the sweep passes when some run shows that violation and no run crashes.
 
-    In all other cases the worst run sets the status. The status is then at best unknown if a listed fault never fired,
-    or if no run reached a required state.
+    In all other cases the worst run sets the status. A pass becomes unknown if some fault kind under `faults:` was
+    never injected, or if some required state was never reached.
     """
     if sweep.interrupted:
         return status.INTERRUPTED

@@ -67,7 +67,7 @@ def evidence_records(records: Sequence[TraceRecord], verdict: Verdict) -> list[T
 
 
 class RankedSelection:
-    """A selection of records. If there are too many, those with the highest ranks are dropped."""
+    """Ranked records. Rank 0 is the most relevant. If there are too many records, the least relevant are dropped."""
 
     def __init__(self, records: Sequence[TraceRecord]) -> None:
         self._records = records
@@ -110,7 +110,7 @@ class RankedSelection:
         return next((earlier for earlier in reversed(self._records[: record.number - 1]) if matches(earlier)), None)
 
     def add_all_if_short(self, limit: int) -> None:
-        """Add every record except timers, task resumptions and first starts, if they fit within the limit."""
+        """If `limit` allows it, add all records except timers, task resumptions and the first start of each node."""
         last = max(self._rank)
         candidates = [
             record
@@ -122,7 +122,7 @@ class RankedSelection:
                 self.add(record, CAUSE_RANK)
 
     def add_handler_output(self) -> None:
-        """Add the events and the lost messages of the selected handlers."""
+        """Add the events and the lost messages that the handlers of the selected records produced."""
         chain = {number for number, rank in self._rank.items() if rank <= CAUSE_RANK}
         for record in self._records[min(chain) - 1 :]:
             if record.code in (codes.EMIT, codes.LOST) and self._handler(record, chain) in chain:

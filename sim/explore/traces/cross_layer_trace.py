@@ -1,12 +1,14 @@
 """Selects the trace records that explain a violation in a layered system, such as a service on top of a database.
 
-A chain of recorded causes breaks where a handler sleeps, waits for its disk or batches requests. Correlation ids,
-such as the id of a request or a document, bridge these gaps.
+A trace record normally names the record that caused it. This chain of causes breaks where a handler sleeps, waits for
+its disk or batches requests. Correlation ids, such as the id of a request or a document, bridge these gaps.
 
-The selection starts with the evidence, the records that show the violation itself. For each id in the evidence, it adds
-the first record with that id, the records where the id enters another layer, and the id's latest events.
+The selection starts with the evidence, the records that show the violation itself. For each id in the evidence, the
+selection then adds the first record with that id, the records where the id enters another layer, and the id's latest
+events.
 
-Each selected record has a rank, which is 0 for the evidence. If there are too many, the highest ranks are dropped.
+Each selected record has a rank, which is 0 for the evidence. If there are too many records, those with the largest rank
+numbers are dropped.
 
 Each record has a type code. EMIT is an event that a node reports to the checks. WAKE means that a task resumes. CALL
 and RETURN bracket a client operation.
@@ -30,7 +32,7 @@ from sim.result import Run
 from sim.world import trace as codes
 
 _FIELD_AND_NUMBER = re.compile(r"\b([a-z_]+) (\d+)\b")
-_IDS_MAX = 8  # no related ids are added once this many are followed
+_IDS_MAX = 8  # the selection stops adding related ids once it follows this many
 _CODES_WITH_IDS = (codes.EMIT, codes.CALL)
 _CHAIN_MAX = 12  # the longest chain of causes to follow
 _LOOKAHEAD_RECORDS = 400  # how far to search for the delivery of a message

@@ -1,7 +1,8 @@
 """Translates the names in a trace to the names in the current source.
 
 Names are part of a run's fingerprint (the hash of its trace), which a rename must not change. A renamed event, message,
-task or timer therefore keeps its original name in traces. The original name of a type is its tag.
+task or timer therefore keeps its original name in traces. For an event or message type, that original name is called
+its tag.
 """
 
 from collections.abc import Sequence

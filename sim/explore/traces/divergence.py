@@ -1,7 +1,7 @@
 """Finds the first trace record in which two runs differ, and its causes in each run.
 
-A checkpoint holds the hash of all records before it. Bisecting the checkpoints gives a window that contains the first
-difference, so only the records in that window have to be kept.
+At regular intervals, a run stores a checkpoint: the hash of all its records so far. Bisecting the checkpoints gives a
+window that contains the first difference, so only the records in that window have to be kept.
 """
 
 from bisect import bisect_left
@@ -15,7 +15,7 @@ from sim.result import Run
 from sim.world.trace import CHUNK, decode_records
 
 RecordsToKeep = bool | range
-"""The records to keep: none, all, or the chunks that cover a range of record numbers."""
+"""The records to keep: none, all, or a range of record numbers. A range is widened to whole chunks of records."""
 NO_RECORDS: RecordsToKeep = False
 _UNBOUNDED = 1 << 62
 _TRIES = 3

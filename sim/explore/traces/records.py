@@ -24,7 +24,7 @@ from sim.world.units import format_ns
 _TEXT_MAX = 60
 _DIGEST_LENGTH = 32
 FieldNames = Mapping[str, tuple[tuple[str, ...], ...]]
-"""The field names by type name. If several types share a name, the most likely one comes first."""
+"""The field names by type name. If several types share a name, those of the scenario's models come first."""
 _current_field_names: ContextVar[FieldNames | None] = ContextVar("_current_field_names", default=None)
 _current_names: ContextVar[CurrentNames | None] = ContextVar("_current_names", default=None)
 

@@ -1,7 +1,7 @@
 """A wall-clock watchdog that interrupts a run by raising an exception in its thread.
 
-The event limit ends most runaway runs, but a handler in an infinite loop produces no events. All watchdogs of a process
-share one monitor thread, because starting a thread takes as long as a small run.
+A limit on the number of simulated events ends most runaway runs, but a handler in an infinite loop produces no events.
+All watchdogs of a process share one monitor thread, because starting a thread takes as long as a small run.
 """
 
 import ctypes
@@ -51,8 +51,8 @@ class Watchdog:
 class _Monitor:
     """The active watchdogs, and the thread that fires them at their deadlines.
 
-    OutOfTime can interrupt `add` and `remove` at any point. They use only `Lock` and `SimpleQueue`, whose operations
-    are atomic.
+    OutOfTime can interrupt `add` and `remove` at any point. These methods therefore synchronise only with `Lock` and
+    `SimpleQueue`, whose operations are atomic.
     """
 
     def __init__(self) -> None:
