@@ -43,7 +43,7 @@ TRANSACTION_SPECS = (LISTS, REGISTERS)
 
 _DEFAULT_BUDGET = 500_000
 _BUDGET_PER_OP = 5
-"""A budget counts the states that the checker may search. A large history gets this many per operation."""
+"""The budget is the number of states that the checker may search. A large history gets this many per operation."""
 _UNBOUNDED = 10**12
 
 

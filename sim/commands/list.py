@@ -1,4 +1,4 @@
-"""`sim list`: print one line for each scenario, model, fault, check, event or mutant (a planted bug)."""
+"""`sim list`: print one line for each scenario, model, fault, check, event or mutant (a deliberate bug)."""
 
 import argparse
 import inspect

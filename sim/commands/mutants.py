@@ -1,4 +1,4 @@
-"""`sim mutants [MODEL]`: measure how quickly the checks find each mutant (a model with a planted bug).
+"""`sim mutants [MODEL]`: measure how quickly the checks find each mutant (a model with a deliberate bug).
 
 The search for each mutant is repeated, and each repetition runs new seeds until a check fails. To detect false alarms,
 the command also runs the reference, which is the model without a bug.
@@ -29,7 +29,7 @@ from sim.suggestions import did_you_mean
 
 _DEFAULT_SEEDS = 200
 _SEEDS_MAX = 1_000_000
-"""The seed limit of a repetition under --for. It is so high that the CPU time limit normally applies first."""
+"""The most seeds per repetition when --for limits the CPU time. The time limit is normally reached first."""
 
 
 def options(parser: argparse.ArgumentParser) -> None:
@@ -53,14 +53,14 @@ def options(parser: argparse.ArgumentParser) -> None:
         action="append",
         default=[],
         metavar="S,S",
-        help=f"compare these: {', '.join(STRATEGIES)}; priorities:4, delays:1",
+        help=f"search strategies to compare: {', '.join(STRATEGIES)}; some take a number: priorities:4, delays:1",
     )
     parser.add_argument(
         "--families",
         type=int,
         default=0,
         metavar="N",
-        help="also run N seeds without each family of faults",
+        help="for each kind of fault, also run N seeds without that kind",
     )
     parser.add_argument("--shrink", action="store_true", help="shrink one failing run of each mutant")
     unguarded.options(parser)

@@ -101,7 +101,7 @@ class Skipped(TypedDict):
 
 
 class SweepFailure(TypedDict):
-    """One kind of failure in a sweep. `count` runs had it, and it was the first failure in `first` of them."""
+    """One kind of failure in a sweep. It occurred in `count` runs. In `first` of those, no failure preceded it."""
 
     kind: str
     check: str
@@ -148,7 +148,7 @@ class History(TypedDict):
 
 
 class MutantResult(TypedDict):
-    """The result for one planted bug on one scenario. `promise` lists the checks that should find it."""
+    """The result for one deliberate bug on one scenario. `promise` lists the checks that should find the bug."""
 
     id: str
     model: str
@@ -257,10 +257,11 @@ class Shrink(TypedDict):
 
 
 class Explain(TypedDict):
-    """`sim explain`. `story` lists the events that led to the failure, and `lead` names the layers that held.
+    """`sim explain`. `story` lists the events that led to the failure.
 
-    `network` is the network behaviour that the failure needs. `fork` is the first difference from the comparison run.
-    The results of the fault analysis are null if the run budget ran out.
+    In a layered system, `lead` says which layers passed their own checks. `network` is the network behaviour that the
+    failure needs. `fork` is the first difference from a second run, which is made for comparison. `needed` and the
+    other results about faults are null if the limit on runs was reached.
     """
 
     seed: int
@@ -270,8 +271,8 @@ class Explain(TypedDict):
     needed: list[dict[str, Any]] | None
     irrelevant: list[dict[str, Any]] | None
     sufficient: bool | None
-    added: list[dict[str, Any]]  # further faults that make the needed ones sufficient
-    instead: list[dict[str, Any]]  # faults that could each replace the added one
+    added: list[dict[str, Any]]  # further faults that cause the failure together with the needed ones
+    instead: list[dict[str, Any]]  # if `added` has one fault, the faults that could each replace it
     network: str | None
     runs: int | None
     pairings: list[dict[str, Any]]  # failure counts with and without each needed fault

@@ -14,7 +14,7 @@ async def main() -> None:
     table: dict[str, str] = {}
     if JOURNAL.exists():
         lines = JOURNAL.read_text().splitlines(keepends=True)
-        table.update(json.loads(line) for line in lines if line.endswith("\\n"))  # the last one may be torn
+        table.update(json.loads(line) for line in lines if line.endswith("\\n"))  # the last line may be torn
     journal = JOURNAL.open("a")
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -33,7 +33,7 @@ async def main() -> None:
 
 
 class Client:
-    """The workload calls these methods by name: see `mix` in the scenario."""
+    """The simulator calls the methods that the scenario lists under `workload.mix`."""
 
     async def ask(self, *question: str) -> str | None:
         reader, writer = await asyncio.open_connection("n1", 7000)

@@ -24,7 +24,7 @@ def options(parser: argparse.ArgumentParser) -> None:
         help="a saved run, such as runs/raft-partition/7; a scenario, which is run; the sweep.sqlite of a sweep; "
         "or the output of sim mutants [--generate] --json",
     )
-    parser.add_argument("-o", "--output", metavar="FILE", help="where to write the page (default: page.html beside it)")
+    parser.add_argument("-o", "--output", metavar="FILE", help="the page (default: RUN/page.html, or ./NAME.html)")
     parser.add_argument("--explain", action="store_true", help="mark the faults that the violation needs (slow)")
     parser.add_argument("--seed", type=common.parse_seed, help="for a scenario (default: the scenario's seed)")
     parser.add_argument("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")

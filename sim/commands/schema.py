@@ -7,7 +7,7 @@ from sim import status
 
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--output", action="store_true", help="print the schema of the --json output instead")
-    parser.epilog = "Name it in a scenario's first line: # yaml-language-server: $schema=schema.json"
+    parser.epilog = "For editor support, save it and start a scenario with: # yaml-language-server: $schema=schema.json"
 
 
 def execute(arguments: argparse.Namespace) -> int:

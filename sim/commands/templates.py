@@ -1,6 +1,6 @@
 """Templates for `sim new`: a crash-safe register on one server, and a scenario that crashes that server."""
 
-MODEL_TEMPLATE = '''"""NAME: a register on one primary; others hold nothing yet. Change it into your own protocol."""
+MODEL_TEMPLATE = '''"""NAME: a register on one primary server. The other servers are idle. Write your protocol here."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
@@ -65,7 +65,7 @@ class Server(Actor):
     @on(Put)
     def put(self, caller: Caller, request: Put) -> Value:
         self.persist(request.key, request.value)
-        self.emit(Stored(request.key, request.value))  # held back, like the reply, until the save is durable
+        self.emit(Stored(request.key, request.value))  # the event and the reply wait until the save is durable
         return Value(request.value)
 
     def persist(self, key: str, value: str) -> None:

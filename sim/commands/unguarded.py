@@ -30,7 +30,7 @@ DEFAULT_TIME_LIMIT = "10m"  # for all runs together
 
 
 def options(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("generated source mutations instead of planted bugs")
+    group = parser.add_argument_group("generated source mutations instead of hand-written bugs")
     group.add_argument(
         "--generate",
         action="store_true",
@@ -84,10 +84,10 @@ def _mutation_options(arguments: argparse.Namespace) -> MutationOptions:
         raise UsageError("--generate: expected a model, such as sim mutants raft --generate")
     for name in ("strategy", "families", "shrink", "swarm"):
         if getattr(arguments, name):
-            raise UsageError(f"--{name} is for planted bugs and cannot be used with --generate")
+            raise UsageError(f"--{name} is for hand-written bugs and cannot be used with --generate")
     for name, default in (("repeat", 10), ("reference", 20)):
         if getattr(arguments, name) != default:
-            raise UsageError(f"--{name} is for planted bugs; with --generate, --seeds says how many runs there are")
+            raise UsageError(f"--{name} is for hand-written bugs; with --generate, --seeds sets the number of runs")
     seeds = DEFAULT_SEEDS if arguments.seeds is None else arguments.seeds
     if seeds < 1 or arguments.sample < 0:
         raise UsageError("--seeds and --sample: expected 1 or more")
