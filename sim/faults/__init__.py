@@ -45,7 +45,7 @@ __all__ = [
 
 @cache
 def load_installed_faults() -> None:
-    """Register the faults of other packages. Those import this package, so this cannot run at import time."""
+    """Register the faults of other packages. They import this package, so do not call this at import time."""
     for entry_point in entry_points(group="seedstorm.faults"):
         entry_point.load()
 

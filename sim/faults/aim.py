@@ -22,8 +22,9 @@ from sim.world.world import World
 class Aim(pydantic.BaseModel):
     """Wait up to `within` for a server to emit an event. Fire `delay` after the event, or after the wait times out.
 
-    The emitter replaces the fault's first random or role-based target, unless `anyone` is set. Faults with the same
-    `at` and `within` follow the same event.
+    The fault hits the server that emitted the event, in place of its first random or role-based target. With `anyone`,
+    the fault chooses its targets as usual. Faults that start to wait at the same time, with the same `within`, are
+    triggered by the same event.
     """
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid")
@@ -86,8 +87,8 @@ class EventTrigger:
 
     def _fire_after_delay(self, aim: Aim, fire: Callable[[str], None], node: str) -> None:
         def run() -> None:
-            # Do not record the event as the cause. A replay injects the fault at a fixed time, without a cause, and
-            # must produce the same trace.
+            # The trace must not name the event as the fault's cause. A replay injects the fault at a fixed time, with
+            # no cause, and must produce the same trace.
             self.world.trace.cause = 0
             fire("" if aim.anyone else node)
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from sim.deprecation import Renamed, renamed_arguments
 
 _GROUP_MIN = 3
-"""A smaller group cannot outvote a damaged server."""
+"""A replica group with fewer servers cannot outvote a damaged server."""
 
 
 class Atlas:

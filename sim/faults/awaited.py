@@ -47,7 +47,7 @@ def parse_awaited(value: object) -> Awaited:
             if split_scope(member)[1] in _RANDOM_SELECTORS or split_scope(member)[1].startswith("random:")
         ]
         if random_members:
-            raise ValueError(f"{random_members[0]!r} selects other nodes each time: name the node, or its role")
+            raise ValueError(f"{random_members[0]!r} selects different nodes each time: name the node, or its role")
         return Awaited(value["event"], nodes)
     raise ValueError(f"expected an event such as BecameLeader, or {{event: BecameLeader, node: n2}}, found {value!r}")
 

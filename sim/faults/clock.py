@@ -15,8 +15,8 @@ from sim.world.world import World
 class Clock(Fault):
     """Disturb the clocks of nodes.
 
-    jump steps the wall clock, and healing steps it back; timers are unaffected. drift changes the speed of the clock
-    and its timers; overlapping drifts add up. freeze stops the clock, which does not catch up afterwards.
+    `jump` steps the wall clock, and healing steps it back; timers are unaffected. `drift` changes the speed of the
+    clock and its timers; overlapping drifts add up. `freeze` stops the clock, which does not catch up afterwards.
     """
 
     verb: ClassVar[str] = "clock"

@@ -15,11 +15,11 @@ Mode = Literal["keep", "lose-unsynced", "torn", "reordered", "wipe"]
 class Crash(Fault):
     """Crash nodes. They restart when the fault heals, unless `restart` is never.
 
-    disk decides which unsynced writes survive: keep (all: only the process is killed), lose-unsynced (none), torn (a
-    prefix, cut at a sector), reordered (any subset), wipe (the whole disk is erased). All modes but keep are power
-    losses, which also affect a node that is already down.
+    `disk` decides which unsynced writes survive: keep (all, because only the process is killed), lose-unsynced (none),
+    torn (a prefix, cut at a sector), reordered (any subset), wipe (the whole disk is erased). Every mode except `keep`
+    is a power loss, which also affects a node that is already down.
 
-    Random selectors choose among running nodes. A node that several faults crashed restarts once they all heal.
+    Random targets are chosen among running nodes. If several faults crash a node, it restarts when all have healed.
     """
 
     verb: ClassVar[str] = "crash"
@@ -40,7 +40,7 @@ class Crash(Fault):
 
     @classmethod
     def draw(cls, stream: Stream) -> "Crash":
-        """Draw one or two servers and a disk mode. Never draw wipe, because a wiped node needs an operator."""
+        """Draw one or two servers and a disk mode. Never draw `wipe`: only an operator can restore a wiped node."""
         nodes = stream.weighted({"random:1": 5, "leader": 3, "random:2": 2})
         disk = stream.weighted({"lose-unsynced": 3, "torn": 2, "reordered": 2, "keep": 2})
         return cls.model_validate({"nodes": nodes, "disk": disk})

@@ -24,8 +24,9 @@ class Damage(Fault):
     """Damage stored data in a way that is drawn from `kinds`.
 
     rot: bits flip. unreadable: reads of `sectors` adjacent sectors fail. misdirected: a write lands in the wrong place.
-    At least `sound` servers of a system (default: a majority) keep intact disks, so a replicated system must lose no
-    data. Healing only makes sectors readable again.
+    `sound` is the minimum number of servers in a system whose disks stay intact (default: a majority). A replicated
+    system therefore must not lose data. Healing makes unreadable sectors readable again, but does not repair other
+    damage.
     """
 
     verb: ClassVar[str] = "damage"

@@ -22,12 +22,13 @@ _KINDS = (
 class Disk(Fault):
     """Break the disks of nodes in one of these ways.
 
-    failing-fsync: this many syncs fail; `pages` marks their pages clean, reverts them or retains them as dirty.
-    lying-fsync: syncs succeed while the data is still in the device's cache. lost-write, misdirected-write: this many
-    synced writes lose or misplace a sector. bit-rot: up to this many bits of a sector flip. unreadable: a sector cannot
-    be read until it is rewritten. full: only this much space is left. slow: latencies grow by this factor. stall: no
-    operation completes for this long. read-only: all changes fail. `files` (a glob) and `where` select the sector.
-    Healing does not restore lost data.
+    failing-fsync: this many syncs fail; `pages` says whether the unwritten pages are then marked clean, reverted or
+    retained as dirty. lying-fsync: syncs succeed while the data is still in the device's cache. lost-write,
+    misdirected-write: this many synced writes lose or misplace a sector. bit-rot: up to this many bits of a sector
+    flip. unreadable: a sector cannot be read until it is rewritten. full: only this much space is left. slow: latencies
+    grow by this factor. stall: no operation completes for this long. read-only: all changes fail. `files` is a glob
+    that selects the files, and `where` selects the part of a file for bit-rot and unreadable. Healing does not restore
+    lost data.
     """
 
     verb: ClassVar[str] = "disk"

@@ -34,8 +34,8 @@ class FaultContext:
     A fault draws random numbers from `stream` and finds nodes with `resolve`. It reports the nodes that it hit in
     `targets`, and describes what it did in `effect`. If it finds no target, it explains why in `skip_reason`.
 
-    `aimed_at` can force a target. That node then replaces the first random or role-based selector, such as `random:1`
-    or `leader`.
+    If `aimed_at` names a node, `resolve` returns that node for the first random or role-based selector, such as
+    `random:1` or `leader`.
     """
 
     def __init__(
@@ -108,13 +108,14 @@ class Fault(pydantic.BaseModel):
     A node therefore resumes or restarts only after everything else has healed.
     """
     id_optional_fields: ClassVar[tuple[str, ...]] = ()
-    """Fields added after a release. The fault's generated id omits such a field if it has its default value.
+    """The fields that were added after the fault's first release.
 
+    A fault's default id is a hash of its options. The hash omits these fields while they have their default values.
     The id seeds the fault's random stream, so a changed id would change the runs of existing scenarios.
     """
     figure_style: ClassVar[FigureStyle] = FigureStyle()
     retargetable: ClassVar[bool] = False
-    """Whether a schedule search may move the fault to other nodes by replacing its `nodes` option."""
+    """Whether a search for failures may move the fault to other nodes by replacing its `nodes` option."""
     message_fates: ClassVar[tuple[str, ...]] = ()
     """The delivery outcomes, such as `lost`, that reports may attribute to this fault."""
     described_by_effect: ClassVar[bool] = False

@@ -1,4 +1,4 @@
-"""The `hold` fault, which delays, drops or duplicates selected messages, to reproduce the order in a bug report."""
+"""The `hold` fault, which delays, drops or duplicates selected messages, such as those of a known bug."""
 
 from collections.abc import Sequence
 from typing import Annotated, ClassVar
@@ -29,10 +29,11 @@ _DIRECTIONS = (
 class Hold(Fault):
     """Hold back messages between nodes until an event occurs or the fault heals.
 
-    messages: the types to hold (for calls, the request or reply type); by default all. type: 2 holds the second
-    distinct type that is sent instead. count: hold only this many. until: an event, or {event: BecameLeader, node: n2}.
-    Released messages take their usual latency. drop loses them instead; copy delivers them on time and again at the
-    release. A node's messages to itself are never held.
+    messages: the types to hold (for calls, the request or reply type); by default all. Alternatively, `type: 2` holds
+    the second distinct type that is sent. count: hold only this many messages. until: an event name, or
+    {event: BecameLeader, node: n2}. Released messages take their usual latency. With `drop`, the messages are lost
+    instead of held. With `copy`, they arrive on time and again after the release. A node's messages to itself are never
+    held.
     """
 
     verb: ClassVar[str] = "hold"

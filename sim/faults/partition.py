@@ -33,8 +33,8 @@ class Partition(Fault):
 
     groups: different groups cannot communicate. isolate: each of these nodes is cut off. halves: two random halves.
     bridge: two halves and a node that both reach; `sides` names the halves. ring: each node reaches only its two
-    neighbours; `order` names the ring. one-way: only one direction is cut. flapping: the cut turns on and off with this
-    period. Clients reach all servers unless a group names them.
+    neighbours; `order` lists the nodes around the ring. one-way: only one direction is cut. flapping: the cut turns on
+    and off with this period. Clients reach all servers unless a group names them.
     """
 
     verb: ClassVar[str] = "partition"

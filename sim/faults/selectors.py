@@ -1,12 +1,12 @@
 """Selectors, with which a scenario chooses the target nodes of a fault. They are resolved when the fault fires.
 
     n1, n*, kv/*          nodes by name or glob
-    leader, followers     by role, as the model currently reports it; role:x for any other
+    leader, followers     by role, as the model currently reports it; role:x selects any other role x
     all, servers, clients all such nodes; random selectors never choose clients
     random:2, random:40%  this number or fraction of the servers, rounded up
     minority, majority    a random largest minority, or smallest majority, of the servers
     zone:x                the nodes of a zone
-    others                the servers that the same fault has not named yet
+    others                the servers that the same fault has not selected yet
     kv/leader, kv/random:2, kv/minority, ...   any of these within the system kv
 
 A selector may be a list of these, which are then called its members. It selects their union, in order.

@@ -30,10 +30,12 @@ _REMEMBERED_MAX = 32
 class Straggle(Fault):
     """Delay or duplicate single messages of every type, and replay old ones after a restart.
 
-    The n-th message of a type is chosen with probability `share` / sqrt(n), which favours rare types. It arrives up to
-    `max_delay` late, or when the fault heals. With probability `copy` it also arrives on time. With the same
-    probability, the n-th message of a type on a link after a restart is preceded by the n-th one from before the
-    restart. A FIFO network has no duplicates, so there messages are only delayed.
+    The n-th message of a type is chosen with probability `share` / sqrt(n), which favours rare types. It is held for up
+    to `max_delay`, or until the fault heals. With probability `copy`, it also arrives on time.
+
+    After a node restarts, the messages of each type on each of its links are counted from 1 again. With probability
+    `copy`, the n-th message from before the restart is resent just ahead of the new n-th message. On a FIFO network,
+    which has no duplicates, the fault only delays messages.
     """
 
     verb: ClassVar[str] = "straggle"

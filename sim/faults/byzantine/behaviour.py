@@ -34,7 +34,7 @@ class Acted(Event):
 
 
 class Behaviour(pydantic.BaseModel):
-    """A behaviour with its options. It applies to messages of `types` (all if empty) that are sent to `to`."""
+    """A behaviour with its options. It applies to messages of `types` (all if empty) for the receivers in `to`."""
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid", populate_by_name=True)
 
@@ -95,7 +95,7 @@ class ByzantineNode:
         self.stream: Stream = context.stream.child(node.name, behaviour.verb)
         self.signer = node.signer
         self.colluders = tuple(colluders)
-        """The other nodes of the same fault."""
+        """The other nodes that the same fault made Byzantine."""
         self.peers = tuple(name for name in (*context.roster.servers, *context.roster.clients) if name != node.name)
         self.targets = frozenset(context.resolve(behaviour.to))
         self.vocabulary = Vocabulary(context.roster.servers)  # recent field values, used to alter messages
@@ -104,7 +104,7 @@ class ByzantineNode:
         self.altered_messages: dict[Message, Message] = {}
         """Maps each message to its altered version, so that an equivocation always sends the same altered version."""
         self.sides: dict[str, int] = {}
-        """Each peer's side: 0 (the default) or 1.
+        """Divides the peers into two sides: 0 (the default) and 1.
 
         In an equivocation, side 1 gets the altered messages. If the node has a `twin`, side 1 talks to the twin.
         """

@@ -1,7 +1,7 @@
 """Byzantine behaviours that send invalid quorum certificates: with duplicate signers, no signers, or forged shares.
 
-If the message contains the certified value, the behaviour changes that value too. With the original value, accepting
-the invalid certificate would do no harm, and no check would notice the receiver's bug.
+If the message contains the certified value, the behaviour changes that value too. Otherwise a receiver that wrongly
+accepts the certificate would still get the right value, and no check would notice the bug.
 
 A share is one node's signature. A seal is the number that stands in for a signature's bytes. A tag is the context of a
 signature, such as its protocol and round. `faulty` is the Byzantine node.

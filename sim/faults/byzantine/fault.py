@@ -62,8 +62,8 @@ class Byzantine(Fault):
 
     silent, withhold, delay, rush: omit messages or change their timing. equivocate, mutate, replay, flood: send wrong
     messages. duplicate-signers, empty-certificate, forged: send invalid certificates. twin: run two copies. own: a
-    behaviour that a model defines. `types` and `to` limit a behaviour to some messages and receivers. Healing removes
-    the behaviours.
+    behaviour that a model defines. A behaviour's options `types` and `to` limit it to some message types and receivers.
+    Healing removes the behaviours.
     """
 
     verb: ClassVar[str] = "byzantine"

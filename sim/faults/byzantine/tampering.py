@@ -23,8 +23,8 @@ _MAX_VERSIONS = 4096  # how many altered messages an equivocating node remembers
 class Equivocate(Behaviour):
     """Sends two validly signed versions of a message, which differ in one field, to two sets of peers.
 
-    `split` divides the peers alternately (parity) or into halves; `second` names the receivers of the altered version
-    instead. `field` names the field to change; by default it is random.
+    `split` divides the peers alternately (parity) or into halves. If `second` is set, it overrides `split` and names
+    the receivers of the altered version. `field` names the field to change; by default it is random.
     """
 
     verb: ClassVar[str] = "equivocate"
@@ -132,7 +132,7 @@ class Replay(Behaviour):
 
 
 class Flood(Behaviour):
-    """Sends `copies` extra copies of each message, with distinct values from `ahead` upwards in the integer `field`."""
+    """Sends `copies` extra copies of each message. Each copy sets `field` to a different integer above `ahead`."""
 
     verb: ClassVar[str] = "flood"
 

@@ -1,7 +1,7 @@
 """The Byzantine behaviour Twins (Bano and others, 2020): two honest copies of a node share one identity and key.
 
 Each copy communicates with different peers, which produces equivocation without protocol-specific attack code.
-`faulty` is the first copy, and `faulty.twin` is the second.
+In this module, `faulty` is the first copy, and `faulty.twin` is the second.
 """
 
 from typing import ClassVar
@@ -25,13 +25,13 @@ class Sides(pydantic.BaseModel):
 
 
 class Twin(Behaviour):
-    """Starts a second copy on an empty disk, which takes over the peers in `with` (default: a random half).
+    """Starts a second copy with an empty disk. That copy talks to the peers in `with` (default: a random half).
 
-    Both copies receive client messages. Among several Byzantine nodes, first copies communicate with first copies and
-    second with second, so f + 1 of them can sustain a split brain.
+    Both copies receive client messages. If several nodes are Byzantine, their first copies talk to each other, and so
+    do their second copies. So f + 1 Byzantine nodes can sustain a split brain.
 
-    `rounds` assigns the peers per step instead. A step is a (message type, round) pair, numbered in order of first
-    appearance. After the last step, both copies reach all peers.
+    Instead of `with`, `rounds` can assign the peers separately for each step. A step is a (message type, round) pair,
+    numbered in order of first appearance. After the last step, both copies reach all peers.
     """
 
     verb: ClassVar[str] = "twin"

@@ -72,9 +72,9 @@ class Schedule(Fault):
 
     random, pareto, bounded: random delays. fifo: in order. last-minute: in bursts. priority: some senders are always
     late. rushing: Byzantine nodes go first. quorum-blocking: the message that completes a quorum is late. isolating:
-    the leader's traffic is late. slow-types, uneven: some types are late. chains: links have priorities. deviations:
-    single messages are late. by-round: partitions per protocol step. own: a scheduler that a model defines. The
-    adversary sees headers, and contents with `sees: all`. Healing releases all held messages.
+    the leader's traffic is late. slow-types, uneven: some types are late. chains: some links are slower than others.
+    deviations: single messages are late. by-round: partitions per protocol step. own: a scheduler that a model defines.
+    The adversary sees message headers. With `sees: all`, it also sees the contents. Healing releases all held messages.
     """
 
     verb: ClassVar[str] = "schedule"

@@ -61,7 +61,7 @@ class Pareto(SchedulingPolicy):
 class Priority(SchedulingPolicy):
     """Gives each sender a random rank, and delays its messages by `apart` per rank (Burckhardt and others, 2010).
 
-    At `changes` random messages among the first thousand, the sender drops to the last rank.
+    `changes` of the first thousand messages are chosen at random. The sender of such a message drops to the last rank.
     """
 
     verb: ClassVar[str] = "priority"
@@ -196,7 +196,8 @@ class ByRound(SchedulingPolicy):
     """Partitions the nodes per protocol step (Twins, Bano and others). Messages between groups wait for healing.
 
     A step is a (message type, round) pair, numbered in order of first appearance. `rounds` lists the groups of each
-    step, and later steps are unrestricted. `walls` also blocks single senders from single receivers in each step.
+    step, and later steps are unrestricted. In addition, `walls` lists for each step which senders cannot reach which
+    receivers.
     """
 
     verb: ClassVar[str] = "by-round"

@@ -1,8 +1,9 @@
 """The network adversary of the asynchronous model, which delays each message by any finite time.
 
 A `SchedulingPolicy` makes the decisions, and an `AdversarialScheduler` holds its state. The policy sees message headers
-(type, instance, round, sender, receiver), and contents only with `sees: all`. Held messages are released when the fault
-heals. By default, a node's messages to itself are not scheduled.
+(type, instance, round, sender, receiver), and it sees the contents only if the scenario sets `sees: all`. The
+`schedule` fault installs the adversary. When that fault heals, all held messages are released. By default, a node's
+messages to itself are not scheduled.
 """
 
 from collections.abc import Callable
@@ -55,7 +56,7 @@ class SchedulingPolicy(pydantic.BaseModel):
 class AdversarialScheduler:
     """The state of an active policy. The policy may store anything in `memory`, and integers in `seen`.
 
-    With `selves`, a node's messages to itself are scheduled too, as some published attacks assume.
+    If `selves` is set, a node's messages to itself are scheduled too, as some published attacks assume.
     """
 
     # Deprecated aliases.

@@ -32,8 +32,9 @@ class _Ranks:
 class Chains(SchedulingPolicy):
     """Gives each link a random rank, which maps to a latency between `least` and `most`.
 
-    At `changes` random messages among the first `moments`, the link drops to the last rank. This approximates PCT
-    (Burckhardt and others, ASPLOS 2010) with links as the causal chains of Ozkan and others (OOPSLA 2018).
+    Of the first `moments` messages, `changes` are chosen at random. The link of such a message drops to the last rank.
+    This approximates PCT (Burckhardt and others, ASPLOS 2010) with links as the causal chains of Ozkan and others
+    (OOPSLA 2018).
     """
 
     verb: ClassVar[str] = "chains"
