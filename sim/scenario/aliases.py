@@ -3,8 +3,8 @@
 A model (a simulated system) lists its old names in `Model.aliases`. A renamed event or message class keeps its old
 name as its tag, which is its name in traces.
 
-Random streams are keyed by names. The keys always use the oldest name, so a scenario gives the same run whether it is
-written with old names or with new ones.
+The simulator derives its random streams from names, such as those of parameters. It always uses the oldest name, so a
+scenario gives the same run whether it is written with old names or with new ones.
 """
 
 import warnings
@@ -83,7 +83,7 @@ class OldNameReplacer:
                 if "role:" in value:
                     self._rename_value(path, model, model.roles.keys())
             elif (name := value.rpartition("/")[2]) in model.renamed_types:
-                self.warn(name, model.renamed_types[name], path)  # faults match tags too, so the name can stay
+                self.warn(name, model.renamed_types[name], path)  # no need to replace: faults also match tags
             else:
                 self._rename_value(path, model, model.aliases.values())
 

@@ -1,4 +1,4 @@
-"""Lets each seed pick its own settings of a scenario. `nemesis.choose` lists the candidates by dotted path.
+"""Lets each seed pick its own settings. The scenario's key `nemesis.choose` lists the candidates by dotted path.
 
 Varying the cluster size, duration or workload between seeds (swarm testing) reaches states that a fixed configuration
 never does. The chosen values are applied as `path=value` overrides.

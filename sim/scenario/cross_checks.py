@@ -1,4 +1,4 @@
-"""Finds the errors in a scenario file that its schema cannot: conflicting times, and references to unknown names.
+"""Finds the errors in a scenario file that schema validation misses: conflicting times and unknown names.
 
 A scenario deploys systems, each of which runs a model such as `raft`. Its nemesis is the random fault generator. In the
 last `settle` ns of its duration, all faults are healed.
@@ -215,7 +215,7 @@ def _validate_nemesis(scenario: Scenario) -> Iterator[LocatedError]:
 
 
 def _why_not_drawable(fault: type[Fault], *, wide: bool) -> str:
-    """Return an error message if the nemesis cannot draw the fault's required options at random, or else "".
+    """Return an error message if the nemesis cannot draw the fault's required options. Otherwise return "".
 
     With `wide`, the nemesis also draws rare variants and extreme values, using the method `draw_wide`.
     """

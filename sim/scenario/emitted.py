@@ -1,4 +1,4 @@
-"""Finds faults that would wait for ever, because no model (simulated system) in the scenario emits their event."""
+"""Finds faults that wait for an event that no model (simulated system) in the scenario emits."""
 
 import inspect
 import re
@@ -45,7 +45,7 @@ def _why_unknown(scenario: Scenario, event: str) -> str:
 
 
 def _event_types(model: Model, reference: str) -> list[type[Event]]:
-    """Return the declared events, those of the model's packages, and `Acted`, which Byzantine nodes emit.
+    """Return the events that the model declares or its packages define, plus `Acted`, which Byzantine nodes emit.
 
     `reference` is the model's name in the scenario. The form ``module:NAME`` may refer to a user's modified copy of a
     model. Such a copy inherits the declared events, and may define more events in its own package.

@@ -1,8 +1,8 @@
 """Injects the planned faults into a simulation, heals them, and records what they did.
 
-A fault fires at a planned time, or `after` a named event. An aimed fault starts to wait at its planned time. When a
-server emits a randomly chosen event, the fault hits that server. The run ends with the settle phase, in which all
-faults are healed.
+A fault fires at a planned time, or `after` a named event. A third kind, an aimed fault, waits from its planned time
+until a randomly chosen event occurs, and then hits the server that emitted the event. The run ends with the settle
+phase, in which all faults are healed.
 """
 
 from collections.abc import Callable, Iterable
@@ -75,9 +75,9 @@ class FaultInjector:
 
         A fault that can fire several times keeps its selectors, such as `leader`.
 
-        A fault that waited for a target or an event fired later than planned. The new plan uses the actual time. The
-        exception is when another fault starts or heals at that same time. The delayed fault then keeps its original
-        entry, because the replay might run the two in a different order.
+        A fault that waited for a target or an event fired later than planned. The new plan uses the actual time. But if
+        another fault starts or heals at that same time, a replay might run the two in a different order. In that case
+        the new plan keeps the delayed fault as it was originally planned.
         """
         fired: dict[str, list[Fired]] = {}
         for entry in self.fired:
@@ -171,7 +171,7 @@ class FaultInjector:
                 return  # already healed
             fired.heal_ns = world.now
             world.record_fault(fired.id, "heal", fired.kind, fired.targets)
-            heal()  # Record first, so that the trace shows the healing as the cause of what `heal` does.
+            heal()  # after `record_fault`, so that the trace shows the healing as the cause of its effects
 
         self._active[position] = (planned.fault.heal_order, end)
         context.heal_early = end

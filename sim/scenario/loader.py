@@ -60,7 +60,7 @@ def load(file: str | Path, overrides: tuple[str, ...] = ()) -> LoadedScenario:
     """Load a file and apply `path=value` overrides. Raise ScenarioErrors if the result is invalid."""
     loaded = load_text(read_text(local_or_bundled(file)), str(file), overrides)
     if loaded.scenario.nemesis is not None and loaded.scenario.nemesis.choose:
-        # Validate every listed value now, not only the one that a seed picks.
+        # Validate every value under `nemesis.choose` now, not only the one that a seed picks.
         _validate_choices(
             loaded.text,
             loaded.path,
@@ -71,7 +71,7 @@ def load(file: str | Path, overrides: tuple[str, ...] = ()) -> LoadedScenario:
 
 @lru_cache
 def _validate_choices(text: str, file: str, overrides: tuple[str, ...]) -> None:
-    """Raise ScenarioErrors for all listed values that are invalid on their own."""
+    """Try each value under `nemesis.choose` on its own. Raise ScenarioErrors for all that are invalid."""
     nemesis = load_text(text, file, overrides).scenario.nemesis
     assert nemesis is not None, "only a scenario with a nemesis has choices"
     document = parse(text, file)
@@ -148,7 +148,7 @@ class _Validator:
     def _check_events(self, scenario: Scenario) -> None:
         """Report faults that wait for an unknown event.
 
-        If a model does not declare its events, the loader can only guess them. It then warns instead.
+        If a model does not declare its events, the loader can only guess them. It then gives a warning, not an error.
         """
         models = [find_model(entry.model) for entry in scenario.systems.values()]
         for path, message in unknown_events(scenario):

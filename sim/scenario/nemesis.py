@@ -148,7 +148,7 @@ class FaultGenerator:
         return [aimed, replace(second, aim=aim)]
 
     def _combined_outage(self, group: list[PlannedFault]) -> Outage:
-        """Return the outage of one fault or of an aimed pair. Two faults on the same node count once."""
+        """Return the outage of one fault, or of two that follow the same event. A node that both hit counts once."""
         outages = [outage_of(fault, self._settle_start_ns, self._servers, self._restart_delay) for fault in group]
         same_node = all(_targets_emitter(fault) for fault in group)
         count = max(outage.count for outage in outages) if same_node else sum(outage.count for outage in outages)
@@ -157,8 +157,9 @@ class FaultGenerator:
     def _choose_kinds_and_rate(self) -> tuple[dict[str, int], int]:
         """Choose this seed's fault kinds and rate (Groce and others, "Swarm testing", ISSTA 2012).
 
-        Each kind is enabled with probability 1/2. One seed in 16 enables no kind, and one in 16 enables all. Most bugs
-        need several kinds. So `wide` raises the probability to 3/4, and changes both 16s to 64.
+        Each kind is enabled with probability 1/2. In one seed in 16, all kinds are disabled, and in another one in 16,
+        all are enabled. Most bugs need several kinds. So with `wide`, the probability is 3/4, and each of the two
+        extremes occurs in only one seed in 64.
 
         The rate is multiplied by 2**(rate_step/4), where `rate_step` is between -4 and 4.
         """
@@ -192,7 +193,7 @@ class FaultGenerator:
 
 def _targets_emitter(planned: PlannedFault) -> bool:
     """Return whether an aimed fault targets the node that emitted the event."""
-    # A fault hits the emitter only if its target is random or a role. Named nodes stay as they are.
+    # The emitting node replaces only a random or role-based target, never a target that is given by name.
     has_dynamic_target = any(is_random_or_role_based(selector) for _, selector in planned.fault.selectors())
     return has_dynamic_target and not (planned.aim is not None and planned.aim.anyone)
 

@@ -85,7 +85,8 @@ def _default_id(scenario: Scenario, entry: FaultEntry, used_ids: set[str]) -> st
 def _id_data(part: When | Fault) -> Data:
     """Return the data that is hashed into a fault's id.
 
-    A field added in a later release is left out if it has its default value. Existing scenarios thus keep their ids.
+    A field that was added after the class's first release is left out if it has its default value. Existing scenarios
+    thus keep their ids.
     """
     omitted = {name for name in part.id_optional_fields if getattr(part, name) == type(part).model_fields[name].default}
     return part.model_dump(mode="json", by_alias=True, exclude=omitted)

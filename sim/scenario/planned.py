@@ -12,8 +12,8 @@ from sim.world.quantities import Range, show_exact_ns, show_range
 class PlannedFault:
     """One fault with its id. It fires at `at_ns`, or each time the event `after` is emitted, up to `times` times.
 
-    `for_ns` is its duration. `if_none` says whether to "skip" or "wait" if it finds no target. With an `aim`, the fault
-    starts to wait at `at_ns`. It fires after a server emits a randomly chosen event.
+    `for_ns` is its duration. `if_none` says whether to "skip" or "wait" if it finds no target. If `aim` is set, the
+    fault does not fire at `at_ns`. It waits from then until a server emits a randomly chosen event.
     """
 
     id: str

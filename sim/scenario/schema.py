@@ -35,7 +35,7 @@ class Section(pydantic.BaseModel):
 
 
 class SystemEntry(Section):
-    """One system: which model, how many servers, its parameters, and optionally a planted bug."""
+    """One system: which model, how many servers, its parameters, and optionally a deliberate bug (`mutant`)."""
 
     model: str
     nodes: Annotated[int, Field(strict=True, ge=1, le=100_000)] = 3
@@ -113,7 +113,8 @@ class When(Section):
     """When a fault fires, how long it lasts, and what happens if it finds no target.
 
     `after` names an event, optionally with its node: ``{event: BecameLeader, node: n2}``. With `aim`, the fault waits
-    from `at` for a random event and targets its emitter. Rare event types are chosen about as often as common ones.
+    from the time `at` until a randomly chosen event occurs, and targets the server that emitted it. Rare event types
+    are chosen about as often as common ones.
     """
 
     id: str | None = None
@@ -125,7 +126,7 @@ class When(Section):
     if_none: Literal["skip", "wait"] = "skip"
     aim: AimField | None = None
     id_optional_fields: ClassVar[tuple[str, ...]] = ("aim",)
-    """Fields added after a release. While they have their defaults, they do not affect a fault's generated id."""
+    """A fault's default id is a hash of its fields. It omits these newer fields if they have their defaults."""
 
     @pydantic.model_validator(mode="after")
     def _one_start(self) -> "When":
@@ -153,12 +154,14 @@ class Nemesis(Section):
 
     With `swarm`, each seed uses a subset of the kinds, its own fault rate, and one value for each entry of
     `parameters`: ``{kv: {snapshot_every: [0, 20, 200]}}``. Dotted names select nested fields. `choose` does the same
-    for any path, even without `swarm`: ``{systems.kv.nodes: [2, 3, 5]}``. Overrides take precedence over both.
+    for any path, even without `swarm`: ``{systems.kv.nodes: [2, 3, 5]}``. An override such as `--set` takes precedence
+    over both.
 
-    `aimed` is the fraction of faults that hit a server right after it emits an event; a second fault follows half of
-    them. With `wide`, durations are log-uniform, one fault in twelve lasts until the settle phase, and rare variants
-    are included, such as clocks that are an hour off. `stragglers` is the fraction of seeds in which the fault
-    `straggle` delivers single messages late throughout the fault phase, by up to the longest duration in `for`.
+    `aimed` is the fraction of faults that hit a server right after it emits an event. Half of these are followed by a
+    second fault. With `wide`, durations are log-uniform, one fault in twelve lasts until the final, fault-free `settle`
+    period, and rare variants are included, such as clocks that are an hour off. `stragglers` is the fraction of seeds
+    that also get the fault `straggle`. Until the `settle` period, that fault delays single messages by up to the
+    longest duration in `for`.
     """
 
     every: Every
