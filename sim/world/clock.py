@@ -75,7 +75,7 @@ class Clock:
     def set_drift(self, ppm: int) -> None:
         """Run `ppm` parts per million faster than world time from now on, or slower if `ppm` is negative.
 
-        Overlapping drifts can add up to a loss of 100% or more. The clock then stops instead of running backwards.
+        Overlapping drifts can add up to -100% or less. The clock then stops instead of running backwards.
         """
         self._rebase()
         self.drift_ppm = ppm
@@ -98,7 +98,7 @@ class Clock:
         self._elapsed_at_rate_change, self._rate_changed_at = self.elapsed(), self._now()
 
     def _rate_changed(self) -> None:
-        """Update the fast path and reschedule the node's timers."""
+        """Update the values that `elapsed` uses at the normal rate, and reschedule the node's timers."""
         self.at_normal_rate = not (self.drift_ppm or self._freezes)
         self.monotonic_offset = self._elapsed_at_rate_change - self._rate_changed_at
         self._on_rate_change()

@@ -1,6 +1,7 @@
 """Lists the nondeterministic functions that simulated code (a model) must not call. `guard.py` blocks them.
 
-Most modules have an allowlist instead of a blocklist, so functions that Python adds later are blocked too.
+For most modules, this file lists the allowed functions and blocks all others, so functions that Python adds later are
+blocked too.
 """
 
 import importlib
@@ -19,7 +20,7 @@ CLOCK_ADVICE = "self.wall_time() or self.monotonic()"
 RANDOM_ADVICE = "self.random, the actor's own stream"
 SEED_ADVICE = "a seed of your own, or " + RANDOM_ADVICE
 THREAD_ADVICE = "self.spawn(coroutine), which runs on simulated time"
-FILE_ADVICE = "self.disk, which faults reach; read what a model needs in its `build`"
+FILE_ADVICE = "self.disk, the simulated disk; or read real files in the model's `build` function"
 NETWORK_ADVICE = "self.send or self.call, over the simulated network"
 
 
@@ -75,7 +76,7 @@ def blocked_functions() -> Iterator[BlockedFunction]:
         yield BlockedFunction(os, name, f"os.{name}", advice)
     yield from _by_dotted_name(_THREAD_STARTERS, THREAD_ADVICE)
     yield from _by_dotted_name(_FILE_OPENERS, FILE_ADVICE)
-    socket = importlib.import_module("socket")  # a model may import it as late as in a handler
+    socket = importlib.import_module("socket")  # import it now, in case a model imports it during the run
     for name in _functions(socket, lambda name: name not in _SOCKET_ALLOWED and not name.startswith("CMSG")):
         yield BlockedFunction(socket, name, f"socket.{name}", NETWORK_ADVICE)
     yield BlockedFunction(socket, "socket", "socket.socket", NETWORK_ADVICE)

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import Final
 
 THRESHOLDS: Final = (50_000, 20, 100)
-"""The minimum arguments for `gc.set_threshold`."""
+"""The collector's three thresholds are raised to at least these values."""
 
 
 @contextmanager

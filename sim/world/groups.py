@@ -30,7 +30,7 @@ class Group:
         self._requests: list[simpy.Event] = []
         for event in self.events:
             event._defused = True  # if several fail at once, only the first failure is raised
-            if event.__class__ is not Task and event.callbacks is not None:  # None once SimPy has processed it
+            if event.__class__ is not Task and event.callbacks is not None:  # SimPy has not processed it yet
                 self._requests.append(event)
 
     def grant_pending(self) -> None:

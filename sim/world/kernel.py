@@ -1,7 +1,7 @@
 """The simulator's event loop: a virtual clock in integer nanoseconds and an event queue, built on SimPy.
 
-A seeded random tie-break orders entries of equal time, so runs are reproducible, but simulated code cannot depend on
-insertion order. For speed, messages and timers are queued as plain callbacks. SimPy events are queued through
+A seeded random tie-break orders entries of equal time. Runs are therefore reproducible, but simulated code must not
+rely on insertion order. For speed, messages and timers are queued as plain callbacks. SimPy events are queued through
 `schedule` and behave as usual.
 """
 
@@ -27,7 +27,10 @@ _URGENT = -1
 _LAST = 1 << 64
 """The tie-break of the end of the run, which follows all other entries of the same time."""
 _BATCH_SIZE = 128
-"""The number of entries between calls of `after_batch`, which encodes trace records while they are in the CPU cache."""
+"""The number of entries between calls of `after_batch`, an argument of `run_until`.
+
+That callback encodes the new trace records. A small batch lets it do so while they are still in the CPU cache.
+"""
 
 
 class OutOfEvents(Exception):
@@ -133,7 +136,7 @@ def _process_event(entry: Entry) -> None:
     event = entry[4]
     callbacks, event.callbacks = event.callbacks, None
     if callbacks is None:
-        return  # the request was withdrawn before it was processed
+        return  # the event is a resource request that was withdrawn while it was queued
     for callback in callbacks:
         callback(event)
     if not event._ok and not hasattr(event, "_defused"):

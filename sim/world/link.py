@@ -3,8 +3,8 @@
 A message consumes one random 64-bit word: the low half picks its latency, and the high half breaks ties in time. The
 message then passes these stages:
 
-1. The rules add delay, loss, duplicates and so on. Every rule draws for every message, even a lost one, so removing a
-   rule does not shift the draws of another.
+1. The link's rules add delay, loss, duplicates and so on. Every rule draws a random number for every message, even a
+   lost one, so removing one rule does not change the numbers that another draws.
 2. A cut, which is part of a network partition, drops the message.
 3. The queue limits the bandwidth.
 4. The schedulers, which faults install, may change the delay or hold the message back.
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 DELIVER: Final = record_types.DELIVER
 _U32 = 0xFFFFFFFF
 _RECEIVED: Final = -1
-"""A special arrival time: the packet is already in a paused node's socket buffer, so a cut cannot drop it."""
+"""This arrival time marks a packet that is already in a paused node's socket buffer. A cut cannot drop it."""
 
 Packet = tuple[int, int, int, Callback, "Link", Message, int, int]
 """A message in flight, as an event queue entry: (arrival, tie, sequence, arrive, link, message, sent_ns, cause).
@@ -69,7 +69,7 @@ class Link:
         self.rules: list[RuleOnLink] = []
         self.latency_only = True
         self.sole_rule: RuleOnLink | None = None
-        """Set if a single rule is all that affects the link. This is the common case of a network with some loss."""
+        """The link's only rule, if nothing else affects the link. This is common in a network with some loss."""
 
     def send(self, message: Message) -> None:
         """Send a message. It may arrive once, several times or never."""

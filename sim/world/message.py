@@ -31,8 +31,8 @@ class Request(Message, Generic[R], frozen=True, array_like=True, tag=True, gc=Fa
 class Event(msgspec.Struct, frozen=True, array_like=True, tag=True):
     """A fact about an actor's internal state, which it reports to the checks with `emit`.
 
-    An `on_demand` event is recorded only if a fault waits for it by name. Adding such an event to a model therefore
-    changes no existing run, but checks cannot rely on the event.
+    If an event type sets `on_demand`, its events are recorded only when the scenario names it to start or end a fault.
+    Adding such an event to a model therefore changes no existing run, but checks cannot rely on the event.
     """
 
     on_demand: ClassVar[bool] = False
@@ -52,7 +52,7 @@ class Emitted(msgspec.Struct, Generic[E], frozen=True, gc=False):
 
 
 class Caller(msgspec.Struct, frozen=True, dict=True):
-    """Identifies a request for `reply` and `refuse`. Only the request's receiver can reply, at most one time."""
+    """Identifies a request for `reply` and `refuse`. Only the request's receiver may reply, and only once."""
 
     source: str
     id: int

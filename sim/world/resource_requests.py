@@ -1,8 +1,8 @@
 """Makes requests to SimPy resources, stores and containers safe to cancel.
 
-SimPy cannot take back an item that it granted at the instant of a cancellation. Here a request is withdrawn when the
-last task stops awaiting it. A granted item is put back, as with asyncio's queues. A bounded store may then hold one
-extra item until the next get. Awaiting a withdrawn request queues it again.
+SimPy cannot take back an item that it granted at the instant of a cancellation. This module withdraws a request when
+the last task stops awaiting it. If the request was already granted an item, the item is put back, as with asyncio's
+queues. A bounded store may then hold one extra item until the next get. Awaiting a withdrawn request queues it again.
 """
 
 from contextlib import suppress

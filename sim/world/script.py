@@ -1,4 +1,4 @@
-"""Generates the workload of a simulated client. Written values are unique, which keeps consistency checks fast."""
+"""Generates the workload of a simulated client. Generated values are unique, which speeds up consistency checks."""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field

@@ -4,7 +4,7 @@ A registry records everything that was signed, and verification is a lookup. A s
 63-bit keyed hash that only the registry can compute. All results depend only on the run's seed.
 
     share = self.signer.share(tag, value)
-    self.signatures.valid(share, "n2", tag, value)           # the verifier names tag and value from its own state
+    self.signatures.valid(share, "n2", tag, value)           # take tag and value from local state, not the message
     certificate = self.signatures.combine(tag, value, shares, k)
 """
 
@@ -20,7 +20,7 @@ from sim.world.message import Message
 _DIGEST_BYTES = 16
 _encode = msgspec.msgpack.Encoder(order="deterministic").encode
 COIN = b"coin"
-"""The digest of all coin shares. It keeps them distinct from signatures on values."""
+"""Every coin share signs this constant in place of a digest, so it cannot pass for a signature on a value."""
 
 
 class Tag(Message):
@@ -156,7 +156,7 @@ class Signatures:
         return len(signers) >= k and signed_tag == tag and digest == digest_of(value)
 
     def signers(self, certificate: Certificate) -> tuple[str, ...]:
-        """Return the signers of a certificate. Only checks may call this on an opaque certificate."""
+        """Return the signers of a certificate. Simulated nodes must not call this on an opaque certificate."""
         if certificate.shares:
             return tuple(share.signer for share in certificate.shares)
         _, _, signers = self._registry.certified.get(certificate.seal, (None, b"", ()))

@@ -81,7 +81,7 @@ class Stream:
         word = self.word()
         if word + n > _WORD_VALUES:  # rare, unless `n` is huge
             if n > _WORD_VALUES:
-                return (word << _WORD_BITS | self.word()) % n  # bias below 2**-64
+                return (word << _WORD_BITS | self.word()) % n  # not exact: the bias is at most n / 2**128
             while word >= _WORD_VALUES - _WORD_VALUES % n:
                 word = self.word()
         return word % n

@@ -3,8 +3,8 @@
 * keep: only the process dies. All its writes stay in the page cache, still dirty.
 * lose-unsynced: only durable data survives.
 * torn: a random prefix of the pending changes survives, and the last write may be cut short.
-* reordered: each dirty sector survives or is lost independently. A random prefix of the directory changes survives, and
-  a random prefix of each file's size changes. A file can have its new name but no content, as on ext4.
+* reordered: each dirty sector survives or is lost independently. Of the changes to the directory, a random prefix
+  survives. The same holds for the changes to each file's size. A file can have its new name but no content, as on ext4.
 * wipe: everything is lost. No other mode touches synced data.
 """
 
@@ -33,7 +33,7 @@ def crash(volume: Volume, mode: str, now: int, stream: Stream, *, tear: Tear = "
         return
     if mode != "keep":
         volume.write_back(now)  # the background writeback that was due before the crash
-        # The device's cache holds changes only if a sync falsely reported success.
+        # The device has its own volatile cache. It holds changes only if a sync falsely reported success.
         persist_reordered(volume, volume.drain_device_cache(), stream, stale=stale)
         pending = volume.pop_all_pending()
         if mode == "torn":

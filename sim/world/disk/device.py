@@ -190,13 +190,13 @@ class Device:
         self._notify_node(partial(self._dequeue, sync))
 
     def _dequeue(self, sync: Sync) -> None:
-        """Run the waiters of a sync, then dequeue it. Waiters that are added meanwhile run after the existing ones."""
+        """Run the callbacks that wait for a sync, including any that are added meanwhile. Then dequeue the sync."""
         for waiter in sync.waiters:  # a crash clears the list
             waiter()
         if self.queue and self.queue[0] is sync:
             self.queue.popleft()
-            # An unreported sync that succeeded has already scheduled the next callback. A failed one has not. So test
-            # for a successful one: `_blocked_by_error` is the count of failed ones, 0 or 1.
+            # The next completion is already scheduled if at least one unreported sync succeeded. At most one unreported
+            # sync can have failed, so `_blocked_by_error`, read as 0 or 1, is the number that failed.
             is_scheduled = self._unreported > self._blocked_by_error
             self._unreported = max(0, self._unreported - 1)
             if not is_scheduled:

@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, eq=False)
 class DamagedSector:
-    """A sector of a file; `bits` of it were flipped."""
+    """A damaged sector of a file. `bits` is the number of bits that were flipped in it."""
 
     file: str
     sector: int

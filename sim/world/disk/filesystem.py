@@ -2,7 +2,7 @@
 
 Reads see a write immediately. Until an fsync of the file completes, a crash may lose, tear or reorder the write. Until
 an fsync of the directory completes, a new file may lose its name (Pillai and others, "All File Systems Are Not Created
-Equal", OSDI 2014). Background writeback also persists dirty data after 5 to 30 s, so code cannot rely on losing it.
+Equal", OSDI 2014). Background writeback persists dirty data after 5 to 30 s, so unsynced data may survive a crash.
 """
 
 from collections.abc import Callable
@@ -27,7 +27,7 @@ from sim.world.streams import Stream
 S = TypeVar("S", bound=msgspec.Struct)
 
 DIRECTORY = "."
-"""The name by which the glob of a fault matches the directory."""
+"""Faults select files by a glob. To select the directory, the glob must match this name."""
 
 
 def _ignore(error: DiskError) -> None:
@@ -74,7 +74,7 @@ class Disk:
         self.replacements = 0
         """How often the disk was wiped. A model may read this, because operators know when they replace a disk."""
         self.unconfirmed = False
-        """Whether the disk has changed since the last call of `confirm`."""
+        """Whether there are changes since `confirm` was last called. Killing the process might still undo them."""
         self._now = now
         self._serial = 0  # the latest serial number; these order all changes and syncs of the disk
         self._confirmed = 0  # killing the process cannot undo the changes up to this serial
@@ -215,10 +215,10 @@ class Disk:
     def crash(self, mode: str, stream: Stream, *, tear: crash_modes.Tear = "sector", stale: bool = False) -> None:
         """Simulate a power loss or, with mode `keep`, a killed process.
 
-        A handler runs in one simulation step, but each of its disk calls gets its own time. A crash can therefore fall
-        between two calls. After a kill, the changes from the earlier calls stay in the page cache. A power loss drops
-        every operation that the device had not started. If a sync failed and no task caught the error, the calls after
-        that sync count as never made.
+        A node's message handler runs at one instant of simulated time, but each of its disk calls gets its own
+        timestamp. A crash can therefore fall between two calls of one handler. After a kill, the changes from the
+        earlier calls stay in the page cache. A power loss drops every operation that the device had not started. If a
+        sync failed and no task caught the error, the calls after that sync count as never made.
 
         `stream` decides the random outcome, and `tear` is the granularity of torn writes. With `stale`, space that was
         allocated but not written contains garbage instead of zeros.
@@ -235,7 +235,10 @@ class Disk:
         self._confirmed = max(self._confirmed, min(self._serial, self._first_blocking_serial()))
 
     def confirm_all(self) -> None:
-        """Like `confirm`, but include the calls after a pending sync. A real program's other threads can make them."""
+        """Like `confirm`, but include the calls after a pending sync.
+
+        In a program with threads, a sync blocks only one thread, and the others can go on making calls.
+        """
         self.unconfirmed = False
         self._confirmed = self._serial
 

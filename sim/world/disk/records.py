@@ -3,7 +3,7 @@
 Each record type has two slots. A slot is a file with a sequence number, length, CRC and the record. A save overwrites
 the older slot, so a crash leaves one slot intact.
 
-The second slot is created only after the first is durable. This tells two cases apart when no slot is valid. If the
+The second slot is created only after the first is durable. So if no slot is valid, `load` can tell why. If the
 second slot is missing, no save ever completed. If it exists, the data is corrupt.
 """
 
@@ -85,7 +85,7 @@ def load(disk: "Disk", kind: type[S]) -> S | None:
 
 
 def _ensure_durable(disk: "Disk", name: str) -> None:
-    """Sync a slot that a killed process left in the page cache, because the reader will now rely on it."""
+    """Sync a slot before the caller relies on it. A killed process may have left it only in the page cache."""
     inode = disk.volume.files.get(name)
     if inode is None:
         return

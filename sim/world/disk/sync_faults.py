@@ -54,7 +54,7 @@ class StrayWrite:
 SyncFault = FailingSync | LyingSync | StrayWrite
 
 SYNC_FAULT_TYPES: Final = (FailingSync, LyingSync, StrayWrite)
-"""In order of precedence. StrayWrite is last because a failed or faked sync has no write to misdirect."""
+"""The fault types in order of precedence. StrayWrite is last: a failed or faked sync has no write to misdirect."""
 
 
 def complete(volume: Volume, faults: list[SyncFault], sync: Sync, disk: str) -> DiskError | None:

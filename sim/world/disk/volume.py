@@ -1,7 +1,7 @@
 """The contents of one simulated disk, from the page cache down to stable storage.
 
-A change is first pending in the page cache and later durable. A sync that falsely reports success moves it to the
-device's volatile cache instead. Changes in that cache are older than the pending changes of the same file. Serial
+A change is first pending in the page cache and later durable. A sync that falsely reports success moves the change to
+the device's volatile cache instead. Changes in that cache are older than the pending changes of the same file. Serial
 numbers order all changes. Times are on the device's own clock, which falls behind while the disk is slow or stalled.
 """
 
