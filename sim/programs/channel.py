@@ -13,7 +13,7 @@ from contextlib import suppress
 from typing import Any, NoReturn
 
 BUSY_LIMIT_S = 10.0
-"""How many CPU seconds a program may use without blocking. The count starts at the watchdog's first check."""
+"""How many CPU seconds a program may use without blocking. They are counted from the watchdog's first check."""
 CHECK_INTERVAL_S = 1.0
 """How often the watchdog checks the CPU time of a child that has not replied."""
 
@@ -74,7 +74,7 @@ class Channel:
             return 0.0
 
     def _stop_busy_loop(self) -> NoReturn:
-        """Ask the child for its current line with SIGUSR1, then kill it. A loop in C code does not reply."""
+        """Ask the child for its current source line with SIGUSR1, then kill it. If it loops in C, it cannot reply."""
         location = ""
         with suppress(OSError, EOFError):
             os.kill(self.pid, signal.SIGUSR1)

@@ -1,7 +1,7 @@
 """Pins the simulator and its child processes to one CPU during a run.
 
-Only one of these processes runs at a time, and waking an idle CPU for each switch is slow. Workers that run many seeds
-in parallel are not pinned, because two workers might choose the same CPU.
+Only one of these processes runs at a time, and waking an idle CPU for each switch is slow. When several worker
+processes run simulations in parallel, nothing is pinned, because two workers might choose the same CPU.
 """
 
 import ctypes

@@ -1,6 +1,6 @@
 """The simulated kernel of a node that runs a real program. It holds the socket tables, which outlive the process.
 
-When the process is killed, the kernel closes its connections with FIN or RST. After a power cut it sends nothing.
+When the process is killed, the kernel closes its connections with FIN or RST. After a power cut, peers are not told.
 """
 
 import errno
@@ -100,7 +100,7 @@ class Machine:
         self.process, self.powered = process, True
 
     def on_crash(self, mode: str) -> None:
-        """Handle a crash. The disk mode `keep` kills only the process; every other mode is a power cut."""
+        """Handle a crash. If `mode` is "keep", only the process is killed. Every other mode is a power cut."""
         process, self.process = self.process, None
         if process is not None:
             process.kill()

@@ -21,9 +21,9 @@ def put(
     supervisor: Supervisor = "on-failure",
     strict_names: bool = False,
 ) -> None:
-    """Run `main` on every server of a system and `client` on every workload client. Both are `module:name`.
+    """Run `main` on every server of a system, and `client` on every client node. Give both as `module:name`.
 
-    All processes receive `arguments` and `environment`. Both can contain these placeholders:
+    All processes receive `arguments` and `environment`, whose values can contain these placeholders:
     * {name}: the node's host name.
     * {index}: its index among the servers, from 0.
     * {peers}: the other servers, separated by commas.

@@ -42,7 +42,10 @@ class ProcessConfig:
 
     program: str
     entry_points: tuple[str, ...]
-    """The server and the client program. A fork server preloads the libraries of both, and forks every process."""
+    """The server program and the client program.
+
+    Each node's process is forked from a fork server, a process that has already imported the libraries of both.
+    """
     arguments: tuple[str, ...] = ()
     environment: Mapping[str, str] = field(default_factory=dict)
     shared_environment: Mapping[str, str] = field(default_factory=dict)
@@ -162,7 +165,7 @@ class Process(Actor):
         self._wake()
 
     def deadline(self) -> None:
-        """Resume the process because its wait has timed out. Renaming this method would change the trace's hash."""
+        """Resume the process because its wait has timed out. Do not rename this method: traces record its name."""
         self._wake()
 
     def _wake(self) -> None:
@@ -239,7 +242,11 @@ class Process(Actor):
         self._operations.clear()
 
     def _on_exit(self, code: int, message: str, location: str) -> None:
-        """Apply the restart policy. An exit during the very first start is a setup error and aborts the run."""
+        """Apply the restart policy.
+
+        An exit at the node's first start, before the program has ever blocked, is a setup error and aborts the run.
+        Only a client may exit that early, and only with status 0.
+        """
         if self._never_blocked and self._node.incarnation == 1:
             prefix = f"{location}: " if location else ""
             if code:
@@ -288,7 +295,7 @@ class Process(Actor):
         self._operation_timer.reset(max(0, wait))
 
     def next_operation(self) -> None:
-        """Deliver the scheduled operation. Renaming this method would change the trace's hash."""
+        """Deliver the scheduled operation. Do not rename this method: traces record its name."""
         self.notify(self._next_operation_event)
 
     def _print(self, text: str) -> None:

@@ -141,9 +141,12 @@ def _call_with_timeout(timeout: float, call: Callable[[], Any]) -> Any:
 
 
 def _record_failure(op: operation, client: Any, step: Any, error: Exception) -> bool:
-    """Record an operation that raised. Return True if the client must be replaced, because a late reply might come."""
+    """Record an operation that raised, and return whether the client object must be replaced.
+
+    After an unknown outcome it must be, because it might still receive the late reply.
+    """
     abort_if_unsupported(error)  # stops the run if the client used a feature that is not simulated
-    if isinstance(error, getattr(client, "refused", ())):  # a client may list exceptions that mean "no effect"
+    if isinstance(error, getattr(client, "refused", ())):  # the exceptions that the client declares as "no effect"
         op.fail()
         return False
     op.unknown()

@@ -53,7 +53,7 @@ def format_error(error: BaseException) -> str:
 
 
 def abort_if_unsupported(error: BaseException | None) -> None:
-    """Stop the run if an uncaught exception comes from an unsupported feature, since a verdict would be meaningless."""
+    """Stop the run if `error` comes from a feature that is not simulated. A verdict would then be meaningless."""
     if isinstance(error, Unsupported):
         location = error_location(error)
         scheduler.simulator.abort_run(f"{location}: {error}" if location else str(error))

@@ -21,7 +21,7 @@ _UDP_BUFFER: Final = 212_992  # bytes; Linux's default
 _UDP_OVERHEAD: Final = 768
 """The bytes that Linux charges to the receive buffer for each packet, in addition to its payload."""
 _PAIR_BUFFER: Final = 212_992
-"""The buffer size of a `socketpair` in bytes. A pipe has another size, which is how `close` tells them apart."""
+"""The buffer size of a `socketpair` in bytes. `PipeEndpoint.close` uses it to tell a socket from a pipe."""
 
 
 def dispatch(event: tuple[Any, ...]) -> None:

@@ -174,7 +174,10 @@ def _flock(fd: Any, operation: int) -> None:
 
 
 def _lockf(fd: Any, *_: Any) -> None:
-    """Replace `fcntl.lockf`. It always succeeds: these locks conflict only between processes, and a node has one."""
+    """Replace `fcntl.lockf`. It always succeeds: such locks conflict only between processes.
+
+    A node runs just one process.
+    """
     file_of_fd(fd)
 
 

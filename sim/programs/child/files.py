@@ -32,7 +32,7 @@ _real_open = io.open
 
 
 class DiskFile(RegularFile):
-    """An open file on the simulated disk. The simulator's `handle` names the inode, so it survives a rename."""
+    """An open file on the simulated disk. `handle` identifies the inode, so it stays valid after a rename."""
 
     is_directory = False
 

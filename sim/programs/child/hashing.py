@@ -37,7 +37,7 @@ def serial_hash(obj: object) -> int:
 
 
 class SerialHash:
-    """A mixin that becomes the last base of every class that would hash by address.
+    """A mixin that is added as the last base class of every class that would otherwise hash by address.
 
     Setting `__hash__` directly on a class would not work: `dataclass` would take it for the user's own method.
     """

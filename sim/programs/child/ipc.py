@@ -32,7 +32,7 @@ class Connection(ABC):
 
 
 class SimulatorConnection(Connection):
-    """The simulator kills the process by closing its end of this connection."""
+    """The connection to the simulator, which kills this process by closing the other end."""
 
     def __init__(self, fd: int) -> None:
         self._fd = fd
@@ -75,14 +75,14 @@ class SimulatorConnection(Connection):
 
 
 class CannotPreload(BaseException):
-    """A module blocked or did I/O during preloading, before any node had started.
+    """A module blocked or did I/O while it was being preloaded (imported once, before any node has started).
 
     Each node must then import that module separately.
     """
 
 
 class NoConnection(Connection):
-    """Replaces the connection while libraries are preloaded and the process belongs to no node yet."""
+    """Stands in for the connection while libraries are preloaded, before the process belongs to a node."""
 
     def post(self, *_: Any) -> None:
         """Discard the call."""

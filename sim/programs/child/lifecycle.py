@@ -44,7 +44,7 @@ _LAZY_IMPORTS = (
     ("uvicorn", "uvicorn.lifespan.on"),
     ("anyio", "anyio._backends._asyncio"),
 )
-"""(library, module that it imports on first use). Preloading these saves an import in every child."""
+"""(library, module that it imports on first use). Preloading these modules saves every node's process an import."""
 
 
 def run_child(fd: int) -> NoReturn:
@@ -93,7 +93,7 @@ def _run_program(startup: dict[str, Any]) -> None:
     threading._shutdown()  # type: ignore[attr-defined]  # joins the non-daemon threads
     atexit._run_exitfuncs()
     flush_open_files()
-    # A server that exits before it ever blocks is a setup error. Its error message needs a source location.
+    # The simulator reports a server that exits before it ever blocks. That report needs a source location.
     if not code and not scheduler.has_waited:
         location = definition_location(startup["program"])
     scheduler.simulator.exit_process(code, message=message, location=location)

@@ -36,9 +36,9 @@ entropy = Entropy()
 
 
 _unseeded: list["weakref.ref[random.Random]"] = []
-"""Unseeded generators that libraries created before the fork, so every node's process inherits them.
+"""Generators that libraries created without a seed, in the process from which every node's process is forked.
 
-Each process reseeds them. Otherwise all nodes would draw the same numbers.
+Each node's process reseeds them. Otherwise all nodes would draw the same numbers.
 """
 
 

@@ -81,7 +81,8 @@ class Scheduler:
     def current_thread(self) -> GreenThread:
         """Return the running thread.
 
-        Raises CannotPreload while libraries are being preloaded. No node has started then, so no thread exists.
+        Libraries are imported once in advance, before any node has started. No thread exists yet at that time, so a
+        call from such an import raises CannotPreload.
         """
         thread = getcurrent()
         if not isinstance(thread, GreenThread):

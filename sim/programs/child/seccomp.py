@@ -1,7 +1,8 @@
 """A seccomp filter that stops C extensions from bypassing the simulated network and disk.
 
 The kernel then fails every call that creates a socket, opens a file for writing or executes a program. Some containers
-forbid filters. In those containers, the simulator can only refuse to import known offenders, such as `uvloop`.
+forbid filters. In those containers, the only protection is that the simulator refuses to import modules that are known
+to bypass it, such as `uvloop`.
 """
 
 import ctypes

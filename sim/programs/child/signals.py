@@ -18,7 +18,7 @@ from sim.programs.child.scheduler import scheduler
 from sim.programs.child.unsupported import unsupported_function
 
 _PID = 100  # every simulated process sees this as its id
-_SIGNAL_HANDLE = 0  # the simulator addresses each event to a handle, and reserves this one for signals
+_SIGNAL_HANDLE = 0  # each event from the simulator names its receiver by a number; 0 means a signal
 _IGNORED_BY_DEFAULT = {signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH}
 
 _handlers: dict[int, Any] = {signal.SIGINT: signal.default_int_handler, signal.SIGPIPE: signal.SIG_IGN}

@@ -237,7 +237,7 @@ class Socket:
     # Sending.
 
     def send(self, data: Any, flags: int = 0) -> int:
-        """Send data. As on Linux, a blocking socket takes all the data. Any other socket takes as much as fits."""
+        """Send data. As on Linux, a blocking socket takes all the data. Other sockets take only what fits."""
         endpoint = self._endpoint_unless_closed()
         if (
             type(data) is bytes

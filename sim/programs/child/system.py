@@ -168,7 +168,7 @@ def install() -> None:
 
 
 class _SemLock:
-    """Replaces the semaphore that every pool, queue and lock of `multiprocessing` creates first."""
+    """Rejects any use of `multiprocessing`, whose pools, queues and locks all begin by creating this semaphore."""
 
     SEM_VALUE_MAX = 2**31 - 1
 

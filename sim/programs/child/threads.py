@@ -165,7 +165,8 @@ def start_new_thread(function: Callable[..., Any], args: tuple[Any, ...], kwargs
             if sentinel is not None and sentinel.locked():
                 sentinel.release()
 
-    # This call raises while libraries are preloaded, before the fork. A node's process must not inherit threads.
+    # Each node's process is forked from one that has preloaded the libraries, and must not inherit threads.
+    # The next call raises during the preloading, so that no thread starts then.
     scheduler.current_thread()
     return scheduler.spawn(run).ident
 
