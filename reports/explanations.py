@@ -46,7 +46,7 @@ def _show_causal_trace(out: Console, explanation: Explanation) -> None:
 
 
 def _requirements(attribution: Attribution) -> list[str]:
-    """Describe what the failure requires: the needed faults, the contributing faults and the network conditions."""
+    """Describe the faults and network conditions that together cause the failure."""
     alternatives = f", or any one of {_ids(attribution.alternatives)} in its place" if attribution.alternatives else ""
     faults = [_format_faults(attribution.needed), _format_faults(attribution.contributing) + alternatives]
     parts = [text for text in faults if text]
@@ -63,8 +63,8 @@ def _show_attribution(out: Console, attribution: Attribution) -> None:
     if irrelevant := attribution.irrelevant:
         out.print(f"  not needed  {len(irrelevant)} other{'s' * (len(irrelevant) > 1)}: {_ids(irrelevant)}")
     if attribution.paired_comparisons:
-        # Each line covers the same seeds with and without one fault. The column "only one" counts the seeds that fail
-        # only with the fault, and those that fail only without it. `p` is the p-value of the difference.
+        # Each line compares runs of the same seeds with and without one fault. The column "only one" counts the seeds
+        # that fail only with the fault, and those that fail only without it. `p` is the p-value of the difference.
         body = [
             (
                 paired.fault,

@@ -1,4 +1,4 @@
-"""Prints the kill matrix of `sim mutants`: which check found each mutant (a planted bug), and in how many seeds.
+"""Prints the kill matrix of `sim mutants`: which check found each mutant (a deliberate bug), and in how many seeds.
 
 A cell of the matrix is one mutant on one scenario. The cell is `killed` if some run found the mutant.
 """

@@ -88,7 +88,7 @@ def records_with_current_names(run: Run) -> list[TraceRecord]:
     """Return the run's trace, with the old tags of renamed classes replaced by the class names."""
     raw_records = recording_of(run).records
     assert run.loaded is not None, "only a run with a scenario can be recorded"
-    context = copy_context()  # keeps the caller's type names, which might belong to another run
+    context = copy_context()  # the type names are a context variable; leave the caller's unchanged
     context.run(use_type_names_of, run.loaded.scenario)
     return context.run(records_of, raw_records)
 
@@ -111,7 +111,7 @@ def _record(run: Run, loaded: LoadedScenario) -> Recording:
 
 
 _SAMPLE_AFTER = 300
-"""Poll the roles at every event until its type has occurred this often. Then poll at one event in `_SAMPLE_EVERY`."""
+"""Poll the roles at every event of a type, up to this count. After that, poll at one event in `_SAMPLE_EVERY`."""
 _SAMPLE_EVERY = 40
 
 
@@ -164,7 +164,7 @@ def messages_in_flight(world: World) -> list[InFlightMessage]:
 
     Messages in transit come first, by arrival time. Messages that wait at paused nodes or on slow links follow.
     """
-    # A kernel entry starts with three sort keys and an action. The action `arrive` delivers a message.
+    # An entry in the event queue starts with three sort keys and an action. The action `arrive` delivers a message.
     queued = [entry for entry in sorted(world.kernel._queue, key=lambda packet: packet[:3]) if entry[3] is arrive]
     waiting = [packet for node in world.nodes.values() for action, packet, _ in node._backlog if action is arrive]
     return [

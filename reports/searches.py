@@ -37,7 +37,7 @@ def show_search(out: Console, name: str, search: SearchResult, files: Sequence[s
 def show_strategy_comparison(
     out: Console, results: Sequence[StrategyResult], comparisons: Sequence[StrategyComparison]
 ) -> None:
-    """Print a row per strategy and mutant (a planted bug), then the statistically significant differences."""
+    """Print a row per strategy and mutant (a deliberate bug), then the statistically significant differences."""
     body = []
     for result in results:
         if result.not_run_reason:

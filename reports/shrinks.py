@@ -36,7 +36,7 @@ def show_shrunk(out: Console, result: Shrunk, saved_files: SavedFiles | None) ->
 def _show_needed(out: Console, result: Shrunk) -> None:
     """Print the remaining faults and the network conditions that the failure needs."""
     remaining = len(result.needed)
-    removed = max(0, result.size_before.faults - remaining)  # shrinking can add faults for lost messages
+    removed = max(0, result.size_before.faults - remaining)  # shrinking can turn message loss into faults
     necessity = (
         f"without {'it' if remaining == 1 else 'any one of them'} the run passes"
         if result.is_minimal and remaining

@@ -75,7 +75,7 @@ def _format_cpu_time(sweep: Sweep, summary: SweepSummary) -> str:
 
 
 def _coverage_lines(coverage: CoverageEstimate) -> list[str]:
-    """Describe the observed coverage and estimate the rest. Runs with equal coverage features form a class."""
+    """Describe the coverage so far, and estimate what is still unseen. Runs with equal coverage form a class."""
     advice = "flat: try another scenario instead of more seeds" if coverage.flat else "rising: more seeds show more"
     share = f"{format_percent(coverage.new_class)} ({format_interval(coverage.interval)})"
     next_run = f"the next run adds a class with probability {share}, and {coverage.new_features:.2g} new features"
@@ -139,7 +139,7 @@ def _show_points(out: Console, sweep: Sweep, limit: int | None) -> None:
 
 
 def _show_commands(out: Console, loaded: LoadedScenario, kinds: Sequence[FailureGroup], limit: int | None) -> None:
-    """Print reproduce and shrink commands for each kind of failure. Skip kinds that were never a run's first."""
+    """Print the commands that reproduce and shrink each kind of failure that came first in some run."""
     shown = [failure for failure in kinds if failure.first_failure_count] or kinds[:1]
     for failure in shown[:limit]:
         row = failure.example_run

@@ -65,7 +65,7 @@ def _describe_runs(outcome: ChangeResult) -> str:
 
 
 def _show_unreached(out: Console, outcomes: Sequence[ChangeResult], limit: int) -> None:
-    """Print the lines that no run executed. For each, suggest a landmark: a check that some run reaches the line."""
+    """Print the lines that no run executed. For each, suggest a landmark, a check that the line is reached."""
     if not outcomes:
         return
     out.print(Text("  not reached by any run; add a landmark to a scenario to track each line", "yellow"))

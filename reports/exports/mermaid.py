@@ -47,9 +47,10 @@ def _is_message(record: TraceRecord) -> bool:
 
 
 def _select_records(recording: Recording) -> list[TraceRecord]:
-    """Select the messages that caused the violation, then the latest messages before it.
+    """Select the messages that caused a check's violation. Fill the remaining room with the last ones before it.
 
-    If there is no violation, select the last messages of the run. Add the faults, crashes and restarts of that period.
+    If there is no violation, select the last messages of the run. In both cases, add the faults, crashes and restarts
+    that occurred among the selected messages.
     """
     verdict = main_verdict(recording)
     causal = {record.number for record in causal_records(recording, verdict)}

@@ -3,8 +3,8 @@
 Each node becomes a thread. Threads are grouped into processes by zone if there are several zones, and otherwise by
 system. Timestamps are fractional microseconds.
 
-Handlers take no virtual time, but a flow arrow needs a span to attach to. A handler's span therefore lasts until the
-node's next handler, but at most one microsecond.
+A node's handler for a message or timer takes no virtual time, but a flow arrow needs a span to attach to. A handler's
+span therefore lasts until the node's next handler, but at most one microsecond.
 
 An event's phase `ph` is X for a span, i for an instant, s or f for the start or finish of a flow, b or e for the
 beginning or end of an async span, C for a counter, and M for metadata.
@@ -84,8 +84,8 @@ def _metadata_event(kind: str, process: int, thread: int, name: str) -> TraceEve
 class _Spans:
     """Lays out the handlers' spans, in ns. Handlers that ran at the same instant on one node are drawn in sequence.
 
-    Perfetto attaches a flow to the topmost slice at its timestamp. Instant events therefore go in the middle of a span,
-    not at its start.
+    Perfetto attaches a flow to the topmost slice at its timestamp. An instant event at the start of a span would
+    capture the flow, so instant events go in the middle.
     """
 
     def __init__(self, recording: Recording) -> None:

@@ -65,7 +65,7 @@ def _payload_to_json(value: list[object], names: FieldNames) -> JsonObject:
 
 
 def _field_to_json(name: str, value: object, names: FieldNames) -> object:
-    """Convert one field. The `body` of an RPC is always converted as a message, even if it holds only a type name."""
+    """Convert one field. Always treat an RPC's `body` as a message, even if that message has no fields."""
     return (
         _payload_to_json(value, names)
         if name == "body" and isinstance(value, list) and value

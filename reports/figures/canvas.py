@@ -35,7 +35,7 @@ def styled_axes(ax: "Axes | None", height: float = 3.0) -> Iterator["Axes"]:
     with plt.style.context(STYLE):
         if ax is None:
             _, ax = plt.subplots(figsize=(7.0, height))
-        # A notebook's backend turns interactive mode on, and leaving the style context would turn it off.
+        # A notebook's backend turns interactive mode on. Leaving the style context turns it off, so restore it.
         interactive = plt.isinteractive()
         yield ax
     matplotlib.interactive(interactive)

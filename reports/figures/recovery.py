@@ -18,7 +18,8 @@ def recovery(runs: Iterable[Run], *, ax: "Axes | None" = None) -> "Axes":
     """Draw a dot per recovery (ms, log scale), with a lane per kind of fault and a diamond at the median.
 
     Recovery lasts from the end of a fault to the first success of an operation called after that time. With six or
-    more recoveries, a bar shows the median's 95% interval. The label counts the faults with no recovery.
+    more recoveries, a bar shows the median's 95% interval. Each lane's label also counts the faults after which no such
+    operation succeeded.
     """
     samples = [sample for run in runs for sample in recoveries(run)]
     kinds = sorted({sample.kind for sample in samples})

@@ -33,8 +33,8 @@ def space_time(
 ) -> "Axes":  # fmt: skip
     """Draw the messages sent in a time window, optionally only the given `kinds` between the given `nodes`.
 
-    Colour and dashes show the message type. An undelivered message ends in a cross. Above 250 messages only every
-    n-th is drawn, as the caption states. The first call repeats the run to record its messages.
+    Colour and dashes show the message type. An undelivered message ends in a cross. If there are more than 250
+    messages, only every n-th is drawn, and the caption gives n. The first call repeats the run to record its messages.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     frame = messages(run)

@@ -41,8 +41,9 @@ def state_bands(
 ) -> "Axes":
     """Draw the states of all servers. The first call repeats the run to record its events.
 
-    With `of="role"` the state is the model's role, such as `leader`. With `Event.field`, such as `Committed.index`, it
-    is the last value that the node emitted since it started. A lane is blank while its node is down.
+    With `of="role"`, the state is the server's role, such as `leader`. `of` can also name a field of an event, such as
+    `Committed.index`. The state is then the last value that the server has emitted since it started. A lane is blank
+    while its node is down.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     bands = [band for band in bands_of(run, of) if band.since_ns < end_ns and band.until_ns > begin_ns]

@@ -1,4 +1,4 @@
-"""Draws Kaplan-Meier curves of how long planted bugs stay undetected.
+"""Draws Kaplan-Meier curves of how long the deliberate bugs of mutation testing stay undetected.
 
 A `DetectionTime` is one repetition of a search: the number of runs that it took, and whether it found the bug.
 """
@@ -43,7 +43,7 @@ def survival(waits: KillMatrix | Mapping[str, Sequence[DetectionTime]], *, ax: "
 
 
 def _detection_times_by_cell(matrix: KillMatrix) -> dict[str, Sequence[DetectionTime]]:
-    """Return the detection times of each cell of a kill matrix. A cell is one planted bug on one scenario."""
+    """Return the detection times of each cell of the matrix. A cell is one bug on one scenario."""
     names = [cell.mutant.name for cell in matrix.cells]
     return {
         cell.mutant.name

@@ -82,7 +82,7 @@ def _window(run: Run, chosen: Sequence[Op], start: WindowBound, end: WindowBound
 
 
 def _bar_end_ns(op: Op, run: Run) -> int:
-    """End a bar at the operation's return. Without a return, use its client's next call or the end of the run."""
+    """End a bar when the operation returns. If it never does, use its client's next call or the run's end."""
     if op.ret_ns is not None:
         return op.ret_ns
     later = [other.call_ns for other in run.history if other.client == op.client and other.op > op.op]

@@ -33,9 +33,9 @@ def messages(run: Run) -> "DataFrame":
     - kind (category): the type of the message; for an RPC, the type of its body
     - bytes (int32): the size, including headers
     - fate (category): one of `FATES`
-    - fault (category): the faults that could explain the fate, or `network` for the network's normal behaviour
+    - fault (category): the faults that could explain the fate, or `network` for loss and the like without a fault
     - id (int64): the number of the trace record
-    - cause (int64): the record that the sender was handling, which may be another message's `id`
+    - cause (int64): the number of the trace record that led to the send; it may be another message's `id`
 
     The fate `cut` means that a partition blocked the message, and `down` that the receiver was down. `duplicate` marks
     a further delivery of the same message.

@@ -36,7 +36,7 @@ def samples(run: Run, name: str) -> "DataFrame":
         raise NotASample(f"no samples named {name!r}: expected {QUEUE_DEPTH}, or Event.field such as Committed.index")
     event_rows = events(run, kind)
     event_fields = event_rows.columns[len(COMMON_COLUMNS) :]
-    # A field named like a common column has a trailing underscore.
+    # `events` adds a trailing underscore to a field that has the name of one of COMMON_COLUMNS.
     field = field if field in event_fields else f"{field}_"
     if field not in event_fields or not pd.api.types.is_numeric_dtype(event_rows[field].dtype):
         numbers = [column for column in event_fields if pd.api.types.is_numeric_dtype(event_rows[column].dtype)]

@@ -1,4 +1,4 @@
-"""Renders a run, a sweep or a kill matrix as a self-contained HTML page that needs no network."""
+"""Renders a run, a sweep of many seeds, or mutation-testing results as a self-contained HTML page."""
 
 from reports.page.matrices import matrix_page
 from reports.page.recording import record

@@ -1,7 +1,7 @@
 """Extracts each server's state over time for a run's HTML page: its role and up to two consensus counters.
 
 One counter is the term, view or round. The other shows progress, such as the commit index. Both are read from events,
-using the names that most models share. Times are in microseconds.
+by the event and field names that most models use. Times are in microseconds.
 """
 
 from collections.abc import Callable
@@ -36,7 +36,7 @@ class StateVariable:
 
 
 def state_variables(recording: Recording) -> list[StateVariable]:
-    """Return the roles, the first available term-like counter and the first available progress counter."""
+    """Return the roles and the two counters. Each counter is the first candidate that the run's events provide."""
     node_index = {name: number for number, name in enumerate(recording.nodes)}
     selected = [_roles(recording, node_index)]
     for candidates in (_TERM_COUNTERS, _PROGRESS_COUNTERS):

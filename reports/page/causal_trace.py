@@ -121,7 +121,7 @@ def split_at_violation(
 
 
 def _with_layer(section: list[TraceLine], lines: list[TraceLine]) -> list[TraceLine]:
-    """Name the current layer on the section's first line, so that the section can be read alone."""
+    """Make the section's first line name its layer, so that the section can be read alone."""
     if not section:
         return []
     entered = [line.layer for line in lines[: lines.index(section[0]) + 1] if line.layer]
@@ -147,7 +147,7 @@ def initial_window(recording: Recording, verdict: Verdict | None, records: list[
 
 
 def _evidence_times(recording: Recording, verdict: Verdict) -> list[int]:
-    """Return the times (ns) of the violation and its evidence. If the verdict has only text, parse them from it."""
+    """Return the times (ns) of the violation and its evidence. If the verdict has only text, parse that text."""
     involved = set(verdict.involved)  # the numbers of the client operations that show the violation
     times = [] if verdict.at_ns is None else [verdict.at_ns]
     if involved:

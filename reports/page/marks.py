@@ -30,7 +30,7 @@ class Marks:
     label: list[int]
     """An index into `labels`."""
     cause: list[int]
-    """The number of this record minus the number of its cause, or 0 if it has no cause."""
+    """How many trace records earlier the mark's cause is, or 0 if it has no cause."""
     content: list[int]
     """The index of the event's formatted fields in the page's string table, or -1 if there is no such text."""
     labels: list[str]

@@ -39,7 +39,7 @@ class Messages:
     fate: list[int]
     """An index into `fates`. Likewise, `kind` is an index into `kinds`."""
     cause: list[int]
-    """The number of this record minus the number of its cause, or 0 if it has no cause."""
+    """How many trace records earlier the cause of the send is, or 0 if it has no cause."""
     content: list[int]
     """The index of the message's formatted fields in the page's string table, or -1 if they did not fit."""
     kinds: list[TypeCount]

@@ -99,7 +99,7 @@ class LinearizabilityResults:
 
 
 def operations_of(recording: Recording, involved_ops: set[int]) -> Operations:
-    """Build the table. If the history is too long, keep the `involved_ops` operations and then the earliest ones."""
+    """Build the table. If the history is too long, keep `involved_ops` and fill up with the earliest operations."""
     history = recording.run.history
     node_index = {name: number for number, name in enumerate(recording.nodes)}
     rows = [op for op in history if op.client in node_index]
@@ -181,7 +181,7 @@ def _witness(part: Subhistory, result: PartResult) -> Witness:
 
 def _contradiction(part: Subhistory, spec: Spec, proof: PartResult) -> Contradiction:
     explanation = explain(part, spec, proof)
-    # Each pair holds the indices of two operations. Skip index -1, which stands for the creation of the object.
+    # Each pair holds the indices of two operations. Skip pairs with -1, which stands for the key's initial state.
     pairs = [] if proof.certificate is None else [pair for pair in proof.certificate.real_time_pairs if min(pair) >= 0]
     return Contradiction(
         key=escape_and_truncate(format_part(part).removeprefix("key "), _TEXT_MAX),

@@ -16,7 +16,7 @@ def payload_type(record: TraceRecord) -> str:
     """Return the type name of the payload."""
     payload = record.payload
     assert payload is not None, "only messages and events have a kind"
-    # As a shortcut, skip `_type_name` unless the payload may have a body (a nested list) or be a refusal.
+    # For speed, call `_type_name` only if the payload may have a body (a nested list) or be a refusal.
     return _type_name(payload) if list in map(type, payload) or payload[0] == "Answer" else str(payload[0])
 
 

@@ -1,6 +1,6 @@
 """Runs a scenario with tracing on, and collects everything that pages and exports need.
 
-Runs are deterministic, so this recreates a saved run from its scenario and seed.
+Runs are deterministic, so the scenario and seed of a saved run are enough to recreate it.
 """
 
 import gc

@@ -100,7 +100,7 @@ class ShellCommand:
 
 
 _PRINTED_MAX = 1_000
-"""The maximum number of output lines from simulated programs."""
+"""The page shows at most this many lines of the simulated programs' output."""
 
 
 def run_page(loaded: LoadedScenario, seed: int) -> str:
@@ -193,7 +193,7 @@ def _run_data(
 
 
 def _involved_operations(verdict: Verdict | None, causal_trace: list[TraceRecord]) -> set[int]:
-    """Return the numbers of the operations that the verdict names. If it names none, read the causal trace."""
+    """Return the numbers of the operations that the verdict names, or else of those in the causal trace."""
     if verdict is None:
         return set()
     return set(verdict.involved) or {

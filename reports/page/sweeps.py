@@ -65,7 +65,7 @@ class RunCells:
 
 @dataclass(frozen=True)
 class FailureRow:
-    """One kind of failure. `count` runs had it, and in `first` of them it was the first failure.
+    """One kind of failure. It occurred in `count` runs. In `first` of those, no failure preceded it.
 
     `share` is `count` divided by the number of runs with a verdict.
     """
@@ -77,7 +77,7 @@ class FailureRow:
     share: float
     low: float  # `low` and `high` bound the 95% confidence interval of `share`
     high: float
-    seed: str  # of an example run, whose failure `detail` describes
+    seed: str  # the seed of an example run; `detail` describes how that run failed
     detail: str
     commands: list[ShellCommand]
 

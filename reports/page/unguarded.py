@@ -35,8 +35,8 @@ class ChangeRow(msgspec.Struct, frozen=True):
     check: str | None  # the check that found the change
     scenario: str | None
     seed: int | None
-    hint: str | None  # for a line that no run reached, a suggestion on how to track it
-    reason: str | None  # why a comment in the source declares the change harmless
+    hint: str | None  # if no run reached the line, advice on how a scenario can require that one does
+    reason: str | None  # the reason given by a source comment that declares the change harmless
 
 
 class MutationResultsJson(msgspec.Struct, frozen=True):
