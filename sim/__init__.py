@@ -4,7 +4,7 @@ Write a model: Actor, on, Timer, Message, Request, Event, Caller, Timeout, Refus
 Describe it:   Model, Parameters, System, Mutant, Check, RunRecord, Emitted, Verdict, Landmark
 Durations:     Duration, DurationRange, MS, SECOND, format_ns
 Run it:        load, run, Run, and the commands sweep, shrink, explain, mutants
-In a program:  operation, which writes one operation of a real program into the history
+In a program:  operation, which lets a real Python program record an operation for the consistency checks
 
 Names are imported on first use, which keeps `import sim` fast.
 """

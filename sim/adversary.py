@@ -47,11 +47,11 @@ __all__ = [
 class LateMulticasts(SchedulingPolicy):
     """Delays a whole multicast with probability `share`, and a single message with a quarter of that probability.
 
-    Half of the delays are `late`. That should exceed the duration of an instance, so that the instance finishes
-    without those messages. The other half are an eighth of `late`, which is a few protocol steps.
+    Half of the delays last for the duration `late`. Set it longer than an instance takes, so that the instance finishes
+    without those messages. The other delays last an eighth as long, which is a few protocol steps.
     """
 
-    verb: ClassVar[str] = "late-multicasts"  # the name under which scenarios select it
+    verb: ClassVar[str] = "late-multicasts"  # the name by which a scenario selects this policy
 
     share: Probability = 12 * PERCENT
     late: Duration = 32 * MS
@@ -60,7 +60,8 @@ class LateMulticasts(SchedulingPolicy):
         """Return the message's delay in ns.
 
         A multicast is sent as separate messages with the same instance, round and type. A sender can repeat such a
-        multicast. So the n-th copy that each receiver is sent counts as part of the n-th multicast.
+        multicast. To tell the repetitions apart, the n-th such message to each receiver counts as part of the n-th
+        multicast.
         """
         multicast = (pending.instance, pending.round, pending.kind, pending.source)
         number = scheduler.increment((*multicast, pending.target))
@@ -122,7 +123,7 @@ class Selective(Behaviour):
 
 
 def top_level_instance(instance: object) -> str:
-    """Return the first part of a path such as 3/p1-n2, or of a tuple."""
+    """Return the outermost part of a nested instance id, which is a tuple or a path: `3` for `3/p1-n2`."""
     while isinstance(instance, tuple):
         instance = instance[0]
     return str(instance).partition("/")[0]

@@ -32,13 +32,14 @@ class BoundCheck:
     def may_stop_run(self, expect: str) -> bool:
         """Return whether a violation of this check may end the run early.
 
-        It may not if `expect` names a different check. The run must go on, so that the expected check can still fail.
+        `expect` is the scenario's expected outcome. If it names a different check, the run must go on, so that the
+        named check can still fail.
         """
         name = expect.removeprefix("violates ")
         return expect in ("pass", "fail") or name in (self.name, self.check.name, *self.aliases)
 
     def conclude(self, record: RunRecord) -> Verdict:
-        """Return the verdict under the qualified name. A check cannot pass if none of its events occurred."""
+        """Return the verdict under the qualified name. A check that saw none of its events must not pass."""
         verdict, watched_types, emitted_types = self.check.conclude(record), self.check.watches, record.kinds
         saw_events = (
             emitted_types is None or not watched_types or any(issubclass(kind, watched_types) for kind in emitted_types)

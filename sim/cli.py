@@ -30,7 +30,7 @@ VERBS = {
     "search": "search for failures, guided by the results of earlier runs",
     "shrink": "reduce a failing run to the smallest scenario that fails the same way",
     "explain": "show the faults that a failure needs and the events that led to it",
-    "mutants": "measure which checks find the planted bugs, and in how many seeds",
+    "mutants": "measure which checks find a model's deliberate bugs, and in how many seeds",
     "validate": "check scenario files without running them",
     "list": "list scenarios, models, faults, checks, events or mutants",
     "schema": "print the JSON Schema of scenario files",
@@ -85,7 +85,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     exit_status = status.PASS
     _escape_unencodable_output()
     try:
-        # `sim run` rarely collects garbage, because most of its time goes to imports, which create none.
+        # Collect garbage less often in `sim run`. Most of its time goes to imports, which create no garbage.
         with _one_line_warnings(), infrequent_gc() if args[:1] == ["run"] else nullcontext():
             exit_status = _dispatch([arg for arg in args if arg != "--traceback"])
         print(end="", flush=True)  # raise write errors here, not during interpreter shutdown

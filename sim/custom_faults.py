@@ -1,7 +1,8 @@
 """The public API for custom faults: a `Fault` subclass, or a function for ``call: pkg.mod:function``.
 
 Such a function takes (world, context). It draws a target node from the random stream `context.stream`, and reports that
-node in `context`. It then changes the node through `run_or_queue`, and returns a function that heals the fault.
+node in `context.targets`. It then changes the node through `NodeView.run_or_queue`, and returns a function that heals
+the fault.
 """
 
 from collections.abc import Callable, Mapping
@@ -22,7 +23,7 @@ class NodeView(Protocol):
     actor: Actor | None
 
     def run_or_queue(self, act: Callable[[object], None], argument: object) -> None:
-        """Run `act(argument)` on the node. A paused node runs it on resuming, and a node that is down never does."""
+        """Run `act(argument)` on the node. A paused node runs it on resuming. A crashed node skips it."""
 
 
 class WorldView(Protocol):

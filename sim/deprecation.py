@@ -70,7 +70,8 @@ class Renamed:
         if instance is None:
             return self
         warn_renamed(self._old, self._new)
-        # Prefer the member of the declaring class. An older subclass might use the new name for something else.
+        # Prefer the member of the class that declares this alias. A subclass that was written before the renaming
+        # might use the new name for something else.
         member: Any = vars(self._owner).get(self._new)
         if hasattr(member, "__get__") and self._new not in getattr(self._owner, "__dataclass_fields__", ()):
             return member.__get__(instance, owner)

@@ -54,7 +54,7 @@ def _differing(here: object, there: object) -> tuple[str, str]:
 
 
 _PROGRAM_PARAMETERS = ("main", "client")
-"""The parameters that name the user's modules in `program`, the built-in model that runs the user's Python code."""
+"""The built-in model `program` runs the user's Python code. These parameters of it name the user's modules."""
 
 
 def user_modules_of(scenario: Scenario) -> tuple[str, ...]:

@@ -68,7 +68,7 @@ def _spec(name: str) -> ModuleSpec | None:
         parent_spec = _spec(parent)
         locations = None if parent_spec is None else parent_spec.submodule_search_locations
         return None if locations is None else PathFinder.find_spec(name, locations)
-    except (ImportError, ValueError):  # a module made by hand has no spec
+    except (ImportError, ValueError):  # a module that was created at run time has no spec
         return None
 
 

@@ -1,4 +1,4 @@
-"""Defines `Model`, which tells the simulator how to build a system, and lists its operations, checks and planted bugs.
+"""Defines `Model`, which tells the simulator how to build a system, which operations it has, and how to check it.
 
 A module declares `MODEL = Model(...)`. In a scenario, `raft` refers to `models.raft.MODEL`, and `pkg.mod:NAME` refers
 to a user's model. Installed packages register models in the entry point group `seedstorm.models`.
@@ -51,7 +51,7 @@ class Parameters(pydantic.BaseModel):
 @renamed_arguments(seen="source", recipe="scenario")
 @dataclass(frozen=True)
 class Mutant:
-    """A deliberately planted bug, usually one overridden method, which the checks should find."""
+    """A deliberate bug for mutation testing, which the checks should find. It is usually one overridden method."""
 
     name: str
     about: str
@@ -64,7 +64,7 @@ class Mutant:
     scenario: str = ""
     """The path of a scenario that exposes the bug."""
     seeds: int = 20
-    """That scenario exposes the bug within this many seeds."""
+    """`scenario` exposes the bug within this many seeds."""
 
     seen = Renamed("source")  # deprecated aliases
     recipe = Renamed("scenario")
@@ -133,7 +133,7 @@ class Layering(Protocol):
 
     @property
     def check(self) -> str:
-        """The check whose verdict names the first layer that violated its guarantees."""
+        """The name of the check that reports which layer was the first to violate its guarantees."""
         ...
 
     def role_of(self, node: str, packages: Sequence[str] = ()) -> str:
@@ -177,13 +177,16 @@ class Model:
     verbs: Mapping[str, int] = field(default_factory=dict)
     """The operations of a workload: name -> how many arguments it takes besides the key."""
     admin_verbs: Mapping[str, int] = field(default_factory=dict)
-    """Like `verbs`, but for an administrator. These run only if a workload names them, and stay out of the history."""
+    """An administrator's operations, listed like `verbs`.
+
+    They run only if a workload names them, and they are not recorded in the history.
+    """
     checks: Mapping[str, Callable[[System[Any]], Check]] = field(default_factory=dict)
     """Factories of the checks that judge every run."""
     landmarks: Mapping[str, Landmark] = field(default_factory=dict)
-    """Named states of interest, such as a leader change. A scenario requires a run to reach one with `sometimes:`."""
+    """Named states of interest, such as a leader change. With `sometimes:`, a scenario requires a run to reach one."""
     roles: Roles = field(default_factory=dict)
-    """For each role that a fault can target, such as `leader`, a function that selects among the running actors."""
+    """Maps each role that a fault can target, such as `leader`, to a function that returns the nodes in that role."""
     mutants: Mapping[str, Mutant] = field(default_factory=dict)
     validate: Callable[[Any, int], Iterable[tuple[str, str]]] = lambda _, __: ()
     """Takes the parameters and the number of servers, and yields (parameter, message) for each conflict."""

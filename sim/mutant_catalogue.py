@@ -1,4 +1,4 @@
-"""Collects the mutants (planted bugs) of a model, each declared on the class that contains the bug.
+"""Collects a model's mutants: deliberate bugs for mutation testing. A decorator registers each faulty class.
 
     MUTANTS = MutantCatalogue(Parts, recipes="scenarios/raft")
 

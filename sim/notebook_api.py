@@ -60,7 +60,7 @@ def sweep(
     """
     loaded = scenario if isinstance(scenario, LoadedScenario) else load(scenario)
     seed_range = range(1, seeds + 1) if isinstance(seeds, int) else seeds
-    # A point is one combination of `path=value` overrides. `points` returns those of the scenario's own `vary:`.
+    # A point is one combination of `path=value` overrides. Combine the argument `vary` with the scenario's `vary:`.
     axes = [[f"{path}={_as_yaml(value)}" for value in values] for path, values in (vary or {}).items()]
     all_points = tuple((*point, *more) for point in vary_combinations(loaded.scenario) for more in product(*axes))
     spec = SweepSpec(
@@ -94,8 +94,8 @@ def shrink(
 ) -> Shrunk:
     """Find a minimal scenario that fails in the same way as this run, or as this scenario under `seed`.
 
-    The result preserves the run's first failure, or that of `check`. `runs` and `seconds` limit the effort.
-    Raises NothingToShrink if there is no such failure.
+    The reduced scenario reproduces the run's first failure, or the failure of the check named `check`. `runs` and
+    `seconds` limit the effort. Raises NothingToShrink if there is no such failure.
     """
     loaded, seed = _scenario_and_seed(subject, seed)
     with _progress(quiet) as line, _main_module_hidden():
@@ -118,8 +118,8 @@ def explain(
 ) -> Explanation:
     """Find the faults that a failing run needs, and the events that led to the violation.
 
-    `versus` is a seed to compare with, using the same faults. Each needed fault is also tested under `seeds` further
-    seeds. Raises NothingToShrink if the run does not fail.
+    `versus` is another seed. Its run gets the same faults and is compared with the failing run. Each needed fault is
+    also tested under `seeds` further seeds. Raises NothingToShrink if the run does not fail.
     """
     loaded, seed = _scenario_and_seed(subject, seed)
     budget, import_paths = ShrinkBudget(runs, seconds), folders_near(loaded.path)
@@ -141,7 +141,7 @@ def mutants(
     jobs: int | None = None,
     quiet: bool = False,
 ) -> KillMatrix:
-    """Measure which checks detect a model's mutants (planted bugs), and after how many seeds.
+    """Measure which checks detect a model's mutants (deliberate bugs), and after how many seeds.
 
     Each mutant gets `repeat` searches of at most `seeds` seeds. The unmutated model gets at least `reference` seeds, to
     reveal false alarms. `names` selects the mutants. Each mutant runs in the scenario that was written to expose it,

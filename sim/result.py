@@ -75,7 +75,7 @@ class Run:
     """A hash of the whole trace, as 32 hex digits."""
     checks: tuple[Verdict, ...]
     model_check_names: tuple[str, ...]
-    """The checks that a model brings along, as opposed to those that the scenario lists."""
+    """The checks that the models define, as opposed to those that the scenario lists."""
     plan: tuple[dict[str, object], ...]
     """The faults as entries of a scenario file, with the nodes that each one hit."""
     fired: tuple[FiredFault, ...]
@@ -88,14 +88,14 @@ class Run:
     wall_s: float
     notes: tuple[str, ...]
     checkpoints: tuple[tuple[int, str], ...]
-    """(record count, hash) at intervals, for locating where two runs diverge."""
+    """Intermediate hashes of the trace, as (record count, hash). They locate the point where two runs diverge."""
     reproduce: str
     """The shell command that repeats this run."""
     trace: Sequence[bytes] = field(default=(), repr=False)
     steps: tuple[tuple[str, int, Step], ...] = field(default=(), repr=False, compare=False)
     """The operations that the workload gave to the clients: (client, due time in ns, step)."""
     previous_task_steps: Mapping[int, int] = field(default_factory=dict, repr=False, compare=False)
-    """The trace record at which a task resumes -> the task's previous record. Empty unless the trace was kept."""
+    """Maps each trace record at which a task resumes to that task's previous record. Empty without a kept trace."""
     loaded: LoadedScenario | None = field(default=None, repr=False, compare=False)
     """The scenario, for running the seed again."""
     printed: tuple[tuple[int, str, str], ...] = field(default=(), repr=False, compare=False)

@@ -3,8 +3,8 @@
 Every attempt sends the same request object. If the request carries an idempotency key and the server honours it, the
 operation takes effect at most once.
 
-An attempt that timed out might still have taken effect, so the history must not record the operation as failed. The
-client therefore reports any later refusal as `Timeout`.
+An attempt that timed out might still have taken effect, so the operation must not be recorded as failed. If a later
+attempt is refused, the client therefore raises `Timeout`.
 """
 
 from collections.abc import Awaitable, Callable, Sequence

@@ -98,7 +98,7 @@ def json_body(run: Run, saved_folder: str = "") -> Json:
         },
         "fired": [msgspec.to_builtins(item) for item in run.fired],
         "skipped": [msgspec.to_builtins(item) for item in run.skipped],
-        # A landmark is a state that a `sometimes:` check looks for. `work` counts how often it was reached.
+        # A landmark is a state that a `sometimes:` check looks for. `work` counts how often the run reached it.
         "sometimes": {
             item.check.removeprefix("sometimes "): item.work for item in run.checks if item.kind == "landmark"
         },
@@ -210,7 +210,7 @@ def read(path: Path) -> Json:
 
 
 def _scenario_path(file: Path, path: str) -> str:
-    """Look for the scenario relative to the parent of `runs/`, in case the run was saved from another folder."""
+    """Look for the scenario relative to the parent of `runs/`, in case the working directory has changed."""
     parents = file.resolve().parents
     candidate = parents[3] / path if len(parents) > 3 else Path(path)
     return str(candidate) if candidate.is_file() and parents[3] != Path.cwd() else path

@@ -38,7 +38,7 @@ from sim.world.units import format_ns
 
 _real_clock = time.perf_counter  # saved here, because `guarded` replaces the real clocks during a run
 _NEVER_ACTED_NOTES_MAX = 3
-"""If more than this many random faults had no effect, one note covers them all."""
+"""If more than this many random faults had no effect, the result has one note for all of them, not one for each."""
 
 
 @renamed_arguments(observed="checks_enabled")
@@ -235,7 +235,8 @@ class Running:
     def _never_acted_notes(self) -> tuple[str, ...]:
         """Return a note on each injected fault that had no effect. The run has not really tested such a fault.
 
-        This is common for the nemesis's random faults. Above `_NEVER_ACTED_NOTES_MAX`, one note gives their count.
+        The nemesis's random faults often have no effect. If more than `_NEVER_ACTED_NOTES_MAX` of them had none, a
+        single note gives their count.
         """
         never_acted = [
             (fault.id, part)
@@ -288,6 +289,6 @@ def _inconclusive(planned: Sequence[object], fired: Sequence[object], limit_mess
 
 
 def _model_packages(deployments: Sequence[Deployment]) -> list[str]:
-    """Return the top-level packages of the models, in which `guarded` blocks real clocks and other nondeterminism."""
+    """Return the models' top-level packages. `guarded` blocks real clocks and other nondeterminism in them."""
     tops = {top_package(deployment.model.build.__module__) for deployment in deployments}
     return sorted(tops)
