@@ -182,7 +182,7 @@ class History:
         )
 
     def count(self, outcome: Outcome) -> int:
-        return self.columns.outcome.count(OUTCOMES.index(outcome))
+        return self.columns.outcome.tobytes().count(OUTCOMES.index(outcome))
 
     def of_clients(self, names: Container[str]) -> "History":
         """Return the history of these clients only."""

@@ -5,7 +5,6 @@ anything else, including every error, it raises NeedsSlowPath. Columns hold code
 """
 
 from array import array
-from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -14,10 +13,12 @@ import numpy as np
 from sim.checks.columns import FAIL as OUTCOME_FAIL
 from sim.checks.columns import OK as OUTCOME_OK
 from sim.checks.columns import UNKNOWN, Columns
-from sim.checks.formats.blocks import Block, NeedsSlowPath
+from sim.checks.formats.blocks import NeedsSlowPath
+from sim.checks.formats.edn_columns import read_edn_columns
 from sim.checks.formats.entries import default_client_name
 from sim.checks.formats.event_columns import INFO, INVOKE, MISSING, OK, EventColumns, Ints
 from sim.checks.formats.independent import detect_keyed_values, with_keys_extracted
+from sim.checks.formats.json_columns import read_json_columns
 from sim.checks.formats.notes import Annotation, InterpretationCounts, annotation_text
 from sim.checks.formats.results import QUERY_VERBS, cas_succeeded, is_normal_transaction, is_tuple_of, transfer_argument
 from sim.checks.history import NEVER_RETURNED, History
@@ -25,6 +26,9 @@ from sim.checks.values import InternTable
 
 if TYPE_CHECKING:
     from sim.checks.formats.pairing import ReadOptions
+
+PARSERS = {"json": read_json_columns, "jepsen": read_edn_columns}
+"""The formats that this reader handles."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,14 +44,15 @@ class _Pairs:
     event: Ints
 
 
-def read_blocks(
-    blocks: Iterable[Block], rules: "ReadOptions"
+def read_in_bulk(
+    text: str, format_name: str, rules: "ReadOptions"
 ) -> tuple[History, tuple[Annotation, ...], InterpretationCounts]:
     """Return the history, the events of the nemesis (Jepsen's fault injector), and counts to show to the user."""
-    events = EventColumns(rules.verbs)
-    for block in blocks:
-        events.append_block(block)
-    if not len(events.column("type")):
+    if format_name not in PARSERS:
+        raise NeedsSlowPath
+    events = PARSERS[format_name](text)
+    verbs = set(events.verbs)
+    if not len(events.column("type")) or "" in verbs or (rules.verbs is not None and not verbs <= set(rules.verbs)):
         raise NeedsSlowPath
     pairs = _pair(events)
     _check_consistency(events, pairs)
@@ -194,7 +199,8 @@ def _clients(events: EventColumns, call: Ints) -> tuple[Ints, InternTable]:
 def _annotations(events: EventColumns, pairs: _Pairs) -> tuple[Annotation, ...]:
     """Return the events of the nemesis. Without timestamps, their time is the number of earlier client events."""
     event = np.append(pairs.event, pairs.event[-1:] + (events.column("type")[-1:] != INFO))
+    earlier = event[np.searchsorted(events.column("line"), [line for line, *_ in events.nemesis])].tolist()
     return tuple(
-        Annotation(int(event[before]) if time is None else time, f, annotation_text(value))
-        for before, time, f, value in events.nemesis
+        Annotation(count if time is None else time, f, annotation_text(value))
+        for count, (_, time, f, value) in zip(earlier, events.nemesis, strict=True)
     )

@@ -45,7 +45,8 @@ def detect_keyed_values(history: History) -> KeyedValues:
     certain = False
     rows = zip(columns.f, columns.arg, columns.result, columns.outcome, strict=True)
     values_repeat = len(values) < len(history) // 4
-    for verb, argument, result, outcome in dict.fromkeys(rows) if values_repeat else rows:
+    starts_with_pair = _is_pair(values[columns.arg[0]])  # otherwise the loop ends at once
+    for verb, argument, result, outcome in dict.fromkeys(rows) if values_repeat and starts_with_pair else rows:
         pair = values[argument]
         if not _is_pair(pair) or (verb == cas and not is_tuple_of(pair[1], 2)):
             return _NOT_PAIRS

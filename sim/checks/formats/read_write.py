@@ -10,9 +10,8 @@ from pathlib import Path
 from types import MappingProxyType
 
 from sim.checks.formats import etcd_log, jepsen, json_lines, porcupine
-from sim.checks.formats.blocks import Block, NeedsSlowPath, json_blocks
+from sim.checks.formats.blocks import NeedsSlowPath
 from sim.checks.formats.detect import detect, syntax_of
-from sim.checks.formats.edn_lines import edn_blocks
 from sim.checks.formats.entries import FileEvent
 from sim.checks.formats.error import FormatError
 from sim.checks.formats.events import Fault, events_of
@@ -34,8 +33,6 @@ class Format:
     line_of: Callable[[FileEvent], str]
     loses: str
     """The information that is lost when a history is written and read again."""
-    blocks: Callable[[str], Iterator[Block]] | None = None
-    """A faster parser for large files. It yields the events of many lines at once."""
     prepared: Callable[[History], History] = lambda history: history
     """Before an export, this removes the operations that the format cannot express."""
     reuses_processes: bool = True
@@ -55,7 +52,7 @@ FORMATS: Mapping[str, Format] = MappingProxyType({
     for entry in (
         Format(
             "jepsen", "Jepsen's history.edn: a map per line, or one vector of maps", "edn",
-            jepsen.read, jepsen.line_of, _ALWAYS_LOST, blocks=edn_blocks,
+            jepsen.read, jepsen.line_of, _ALWAYS_LOST,
             single_key_line=jepsen.single_key_line,
         ),
         Format(
@@ -75,7 +72,6 @@ FORMATS: Mapping[str, Format] = MappingProxyType({
         Format(
             "json", "JSON objects with Jepsen's fields, one per line or in an array", "json",
             json_lines.read, json_lines.line_of, f"{_ALWAYS_LOST}, sets (they come back as tuples)",
-            blocks=json_blocks,
         ),
     )
 })  # fmt: skip
@@ -139,12 +135,10 @@ def _read_fast(
     text: str, file_format: Format, rules: ReadOptions
 ) -> tuple[History, tuple[Annotation, ...], tuple[str, ...]] | None:
     """Try the fast reader. Return None if the text needs the general one."""
-    if file_format.blocks is None:
-        return None
-    from sim.checks.formats.bulk import read_blocks
+    from sim.checks.formats.bulk import read_in_bulk
 
     try:
-        history, annotations, counts = read_blocks(file_format.blocks(text), rules)
+        history, annotations, counts = read_in_bulk(text, file_format.name, rules)
     except (NeedsSlowPath, FormatError):
         return None
     return history, annotations, counts.notes(rules.failed_cas)

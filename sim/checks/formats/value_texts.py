@@ -7,11 +7,12 @@ these.
 
 from collections.abc import Callable, Collection, Sequence
 from itertools import chain, filterfalse
-from typing import Any, AnyStr, Generic
+from typing import Any
 
 import msgspec
 
 from sim.checks.formats.normalise import normalise
+from sim.checks.formats.pair_lists import Notation, PairListParser
 from sim.checks.values import SELF_KEYED_TYPES, InternTable
 
 _CACHED_MAX = 50_000
@@ -43,7 +44,7 @@ class InternPool:
         """
         return tuple(map(self._members.setdefault, members, members))
 
-    def parse_array(self, text: str | bytes) -> tuple[list[Any], bool]:
+    def parse_array(self, text: str) -> tuple[list[Any], bool]:
         """Return the normalised members of a JSON array, and True if all are known to be their own keys."""
         try:
             values: list[Any] = _decode_plain(text)
@@ -66,20 +67,37 @@ class InternPool:
         return normalise(value, line=0)
 
 
-class ValueTexts(Generic[AnyStr]):
-    """The table `values`, filled from texts. `parse` adds the values of some texts and returns their codes."""
+class ValueTexts:
+    """Fills the table `values` from texts.
 
-    def __init__(self, parse: Callable[[list[AnyStr], InternPool, InternTable], list[int]]) -> None:
-        self.values = InternTable()
-        self._parse: Callable[[list[AnyStr], InternPool, InternTable], list[int]] = parse
+    Lists of pairs in one of the `notations` have a parser of their own. `parse` adds the values of the other texts to
+    the table and returns their codes.
+    """
+
+    def __init__(
+        self,
+        values: InternTable,
+        parse: Callable[[list[str], InternPool, InternTable], list[int]],
+        notations: Sequence[Notation],
+    ) -> None:
+        self._values = values
+        self._parse = parse
+        self._pair_list_parsers = [PairListParser(notation) for notation in notations]
+        self._openings = tuple({notation.opening for notation in notations})
         self._pool = InternPool()
-        self._cache: dict[AnyStr, int] = {}
+        self._cache: dict[str, int] = {}
 
-    def code_all(self, texts: Sequence[AnyStr]) -> list[int]:
+    def code_all(self, texts: Sequence[str]) -> list[int]:
         """Return the code of the value of each text."""
         cache = self._cache
         if len(cache) > _CACHED_MAX:
             cache.clear()
         new = list(dict.fromkeys(filterfalse(cache.__contains__, texts)))
-        cache.update(zip(new, self._parse(new, self._pool, self.values), strict=True))
+        if candidates := [text for text in new if text.startswith(self._openings)]:
+            for parser in self._pair_list_parsers:
+                pair_lists = parser.parse_all(candidates)
+                cache.update(zip(pair_lists, self._values.code_plain(pair_lists.values()), strict=True))
+                candidates = list(filterfalse(pair_lists.__contains__, candidates))
+            new = list(filterfalse(cache.__contains__, new))
+        cache.update(zip(new, self._parse(new, self._pool, self._values), strict=True))
         return list(map(cache.__getitem__, texts))

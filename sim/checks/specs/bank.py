@@ -4,7 +4,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass
 from functools import cache
-from itertools import takewhile
+from itertools import chain, takewhile
+from operator import itemgetter
+from typing import Any
 
 from sim.checks.columns import OK
 from sim.checks.history import NEVER_RETURNED, History, Op
@@ -169,8 +171,9 @@ class Bank(Spec):
         known = () if self._balances is not None else (reads[0],)
         total = self._total(part.op(i) for i in known)
         debts = self._allows_debts(arg for verb, arg in zip(part.verb, part.arg, strict=True) if verb == "transfer")
-        first_read_of = {part.history.columns.result[part.rows[i]]: i for i in reversed(reads)}
-        for i in sorted(first_read_of.values()):
+        if _all_add_up([part.result[i] for i in reads], total, debts=debts):
+            return None
+        for i in reads:
             if self._is_wrong(part.result[i], total, debts=debts):
                 return PartResult(
                     "fail", certificate=Certificate("bounds", op_groups=((i,), *((j,) for j in known)), value=total)
@@ -213,8 +216,15 @@ class Bank(Spec):
 
     def _is_wrong(self, observed: object, total: int, *, debts: bool) -> bool:
         assert isinstance(observed, tuple), "a read shows balances"
-        balances = [balance for _, balance in observed]
-        return sum(balances) != total or (not debts and bool(balances) and min(balances) < 0)
+        return not _all_add_up([observed], total, debts=debts)
+
+
+def _all_add_up(reads: Sequence[Any], total: int, *, debts: bool) -> bool:
+    """Return whether every read shows `total` and, unless `debts` are allowed, no negative balance."""
+    balance_in = itemgetter(1)
+    if any(sum(map(balance_in, pairs)) != total for pairs in reads):
+        return False
+    return debts or min(map(balance_in, chain.from_iterable(reads)), default=0) >= 0
 
 
 def with_integer_accounts(history: History) -> History:

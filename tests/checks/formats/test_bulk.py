@@ -1,5 +1,6 @@
 """Large files are read in blocks: with the same result as event by event, whatever is in them."""
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -8,9 +9,9 @@ from hypothesis import strategies as st
 
 from benchmarks.history_files import MAKERS, lines
 from sim.checks.formats import FormatError, blocks, jepsen, read_history, write_history
-from sim.checks.formats.blocks import NeedsSlowPath, json_blocks
-from sim.checks.formats.bulk import read_blocks
-from sim.checks.formats.edn_lines import edn_blocks
+from sim.checks.formats.blocks import NeedsSlowPath
+from sim.checks.formats.bulk import PARSERS, read_in_bulk
+from sim.checks.formats.edn_columns import read_edn_columns
 from sim.checks.formats.entries import FileEvent
 from sim.checks.formats.notes import FailedCas
 from sim.checks.formats.pairing import ReadOptions
@@ -20,7 +21,6 @@ from sim.world.streams import Stream
 from tests.checks.formats.strategies import Said, histories, values
 from tests.checks.formats.test_fuzz import mutated
 
-BLOCKS = {"jepsen": edn_blocks, "json": json_blocks}
 JEPSEN = """{:type :invoke, :f :transfer, :value {:from 6, :to 0, :amount 3}, :process 1, :time 10, :index 0}
 {:type :info, :f :start, :value nil, :process :nemesis, :time 11, :index 1}
 {:type :invoke, :f :read, :value nil, :process 2, :time 12, :index 2}
@@ -61,7 +61,7 @@ ORDINARY = (*EDN, *(write_history(read_history(text).history, "json") for text i
 def told(text: str, name: str, rules: ReadOptions) -> tuple[object, ...] | None:
     """All that the quick way says of a text; None if it does not take it."""
     try:
-        history, annotations, counts = read_blocks(BLOCKS[name](text), rules)
+        history, annotations, counts = read_in_bulk(text, name, rules)
     except (NeedsSlowPath, FormatError):
         return None
     return rows_of(history), annotations, counts.notes(rules.failed_cas), list(history.keys)
@@ -101,8 +101,8 @@ def test_each_layout_needs_the_general_parser_only_once(monkeypatch: pytest.Monk
         return read(text)
 
     monkeypatch.setattr(jepsen, "read", counted)
-    (block,) = edn_blocks(LAYOUTS * 20)
-    assert block.index == list(range(8)) * 20
+    events = read_edn_columns(re.sub(r", :index \d", "", LAYOUTS) * 20)
+    assert events.column("time").tolist() == list(range(1, 9)) * 20
     assert len(parsed) == 5
 
 
@@ -115,7 +115,7 @@ def test_of_a_damaged_file_it_takes_nothing_that_would_be_refused(seed: int) -> 
     stream, taken = Stream(seed, "bulk"), 0
     for _ in range(400):
         text = mutated(stream.choice(ORDINARY), stream)
-        taken += any(agrees(text, name) for name in BLOCKS if text.strip())
+        taken += any(agrees(text, name) for name in PARSERS if text.strip())
     assert taken > 5
 
 
@@ -124,7 +124,7 @@ def operation(f: str) -> st.SearchStrategy[Said]:
     return st.tuples(pair, st.booleans() if f == "cas" else values, st.none())
 
 
-@given(histories(operation, st.sampled_from(["cas", "write", "read", "transfer"])), st.sampled_from(list(BLOCKS)))
+@given(histories(operation, st.sampled_from(["cas", "write", "read", "transfer"])), st.sampled_from(list(PARSERS)))
 def test_any_history_is_read_alike(history: History, name: str) -> None:
     if len(history):
         agrees(write_history(history, name), name)
@@ -180,3 +180,61 @@ def test_values_that_reach_beyond_their_field_go_to_the_general_reader(value: st
 def test_a_number_with_a_leading_zero_is_not_taken_for_a_decimal() -> None:
     text = PAIRS.replace(":time 6", ":time 010")
     assert told(text, "jepsen", ReadOptions()) is None or agrees(text, "jepsen")
+
+
+@pytest.mark.parametrize(
+    "field",
+    [
+        ':node "n1"', ":error [:negative 3 -20]", ":error {:value 3, :time 9}", ':error ":value 7, :time 99"',
+        ':error "at 12:05"', ":error 1/2", ":error #{1 2}", ":error 0x1f", f":id {10**30}", ":time2 44", ':error "é"',
+    ],
+)  # fmt: skip
+@pytest.mark.parametrize("before", [":process 6, :time 3", ":index 2"])
+def test_digits_and_field_names_inside_other_fields_are_not_mistaken(field: str, before: str) -> None:
+    assert agrees(LAYOUTS.replace(before, f"{field}, {before}"), "jepsen")
+
+
+@pytest.mark.parametrize("field", [":error 1/0", ":error #{2 2}", ":error 07", r':error "\ud800"', ":a1 1, :a1 2"])
+def test_a_field_whose_digits_make_it_invalid_is_refused(field: str) -> None:
+    assert told(LAYOUTS.replace(":index 2", f":index 2, {field}"), "jepsen", ReadOptions()) is None
+
+
+@pytest.mark.parametrize("time", [str(10**18 - 1), str(2**62 - 1), "8N", "8.0", '"8"', "+8"])
+def test_a_time_is_read_in_any_notation(time: str) -> None:
+    assert agrees(LAYOUTS.replace(":time 8", f":time {time}"), "jepsen")
+
+
+def test_a_verb_keeps_its_digits() -> None:
+    assert agrees(LAYOUTS.replace(":read", ":read2"), "jepsen")
+
+
+@pytest.mark.parametrize("value", ["[3 {:a 1, :b {:c 2}}]", '"a, :b }"', "[1, 2]", "[:a, :b]", '{:a "}"}', r"\}"])
+def test_a_value_may_hold_what_ends_a_field(value: str) -> None:
+    assert agrees(LAYOUTS.replace("{0 5, 1 5}", value), "jepsen")
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        *(("jepsen", value) for value in ('[["b" 1] [2 -3]]', "{10 1, 9 2}", "[[1 2] [3]]", "[[1 2] [3 [4]]]", "{}")),
+        *(("json", value) for value in ('[["b", 1], [2, -3]]', '[["b",1],["a",2]]', '{"10": 1, "9": 2, "1": 0}')),
+        *(("json", value) for value in ('{"b":1,"a":2}', '{"a": 1, "a": 2}', '[["a", true], ["b", 1]]', "[[1, 2.0]]")),
+    ],
+)
+def test_lists_of_pairs_are_read_as_the_general_reader_reads_them(name: str, value: str) -> None:
+    edn = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value VALUE}\n"
+    text = edn.replace("VALUE", '"VALUE"')
+    text = edn if name == "jepsen" else write_history(read_history(text).history, "json").replace('"VALUE"', "VALUE")
+    assert agrees(text.replace("VALUE", value), name)
+
+
+def test_a_map_that_names_an_account_twice_is_refused() -> None:
+    assert told(LAYOUTS.replace("{0 5, 1 5}", "{0 5, 0 5}"), "jepsen", ReadOptions()) is None
+
+
+def test_a_chunk_may_hold_only_the_nemesis(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(blocks, "_CHUNK", 1)
+    untimed = re.sub(r", :time \d+", "", JEPSEN)
+    nemesis = '{"process": "nemesis", "type": "info", "f": "start", "value": {"n1": ["n2"]}}\n'
+    assert agrees(untimed, "jepsen")
+    assert agrees(nemesis + '{"process": 0, "type": "invoke", "f": "read"}\n' + nemesis, "json")

@@ -1,0 +1,151 @@
+"""A fast parser for Jepsen's usual history files: one EDN map per line, with the fields in any order.
+
+The parser cuts the `:value` out of each line and masks the digits. What remains is one of a few templates, which gives
+the event's type and verb and says which of the line's numbers are the process, the time and the index. numpy then reads
+the numbers of many lines at once. Unusual lines, such as those of the nemesis (Jepsen's fault injector), go to the
+general parser one by one.
+"""
+
+import re
+
+import numpy as np
+
+from sim.checks.formats import jepsen
+from sim.checks.formats.blocks import NeedsSlowPath, chunks
+from sim.checks.formats.edn_templates import DIGITS_MAX, HOLE, MASK_DIGITS, Layout, layout_of
+from sim.checks.formats.edn_values import NOT_A_VALUE, parse_values
+from sim.checks.formats.entries import ABSENT, EVENT_TYPES, FileEvent
+from sim.checks.formats.event_columns import MISSING, EventColumns, Ints, NemesisEvent, as_array
+from sim.checks.formats.pair_lists import EDN_NOTATIONS
+from sim.checks.formats.value_texts import ValueTexts
+
+_STRING = r'"(?:[^"\\\n]|\\.)*+"'
+_FLAT_MAP = r"\{[^{}\n]*+\}"
+_MAP = rf'\{{(?:[^{{}}"\n]++|{_STRING}|{_FLAT_MAP})*+\}}'
+_VALUE_FIELD = re.compile(
+    rf':value ({_FLAT_MAP}|[^,{{}}\n]*+(?=, :|\}}\r?$)|(?:[^,{{}}"\n]++|,(?! :)|{_STRING}|{_MAP})*+)', re.MULTILINE
+)
+"""Guesses where a value ends. The first two alternatives are shortcuts for speed.
+
+A wrong guess does no harm: the text is then not exactly one value, and its line goes to the general parser.
+"""
+_TEMPLATES_MAX = 10_000
+"""The cache is emptied when it holds more templates than this."""
+
+_Block = dict[str, Ints]
+"""One array for each field, with an item for each line of a chunk."""
+
+
+def read_edn_columns(text: str) -> EventColumns:
+    """Parse a file. Raise NeedsSlowPath if a line does not hold exactly one event."""
+    if HOLE in text:
+        raise NeedsSlowPath
+    reader = _Reader()
+    for chunk in chunks(text):
+        reader.add(chunk)
+    return reader.events
+
+
+class _Reader:
+    """Turns chunks of lines into columns. Most columns hold codes: indices into tables of distinct values."""
+
+    def __init__(self) -> None:
+        self.events = EventColumns()
+        self._values = ValueTexts(self.events.values, parse_values, EDN_NOTATIONS)
+        self._layouts: dict[bytes, Layout] = {}
+
+    def add(self, chunk: str) -> None:
+        events = self.events
+        block, is_unusual = self._read_usual_lines(chunk)
+        lines = chunk.split("\n") if is_unusual.any() else []
+        unusual = {position: _parse_line(lines[position]) for position in np.flatnonzero(is_unusual).tolist()}
+        for position, event in unusual.items():
+            block["index"][position] = MISSING if event.index is None else event.index
+        block["line"] = events.number_lines(block.pop("index"))
+        from_client = np.full(len(is_unusual), fill_value=True)
+        for position, event in unusual.items():
+            if isinstance(event.process, str):
+                line = int(block["line"][position])
+                events.add_nemesis_event(event.process, NemesisEvent(line, event.time, event.f, event.value))
+                from_client[position] = False
+            else:
+                self._store(event, block, position)
+        events.extend(block if from_client.all() else {name: column[from_client] for name, column in block.items()})
+
+    def _read_usual_lines(self, chunk: str) -> tuple[_Block, Ints]:
+        """Return the fields of all lines, and a mask of the unusual lines, whose fields are not valid."""
+        pieces = _VALUE_FIELD.split(chunk)
+        without_values = f":value {HOLE}".join(pieces[::2]).encode(errors="surrogatepass")
+        layout = self._layout_columns(without_values.translate(MASK_DIGITS).split(b"\n"))
+        is_usual = layout["type"] != MISSING
+
+        numbers, has_leading_zero = _read_numbers(without_values)
+        ends = np.cumsum(layout["numbers"])
+        starts = ends - layout["numbers"]
+        is_usual[np.searchsorted(ends, np.flatnonzero(has_leading_zero), side="right")] = False
+        numbers = np.append(numbers, MISSING)  # a missing field reads this last item
+        block = {
+            name: numbers[np.where(layout[f"{name}_at"] == MISSING, -1, starts + layout[f"{name}_at"])]
+            for name in ("process", "time", "index")
+        }
+
+        value_texts, has_value = pieces[1::2], is_usual & (layout["holes"] == 1)
+        if len(value_texts) != has_value.sum():
+            value_texts = [value_texts[hole] for hole in (np.cumsum(layout["holes"]) - 1)[has_value].tolist()]
+        events, size = self.events, len(is_usual)
+        values = np.full(size, events.values.code(None))
+        values[has_value] = as_array(self._values.code_all(value_texts))
+
+        block |= {"type": layout["type"], "f": layout["f"], "value": values, "result": np.full(size, MISSING)}
+        block |= {"key": np.full(size, events.keys.code(None)), "client": np.full(size, events.clients.code(None))}
+        return block, ~is_usual | (values == NOT_A_VALUE)
+
+    def _layout_columns(self, templates: list[bytes]) -> _Block:
+        """Return one array for each field of `Layout`, with an item for each line."""
+        layouts = self._layouts
+        if len(layouts) > _TEMPLATES_MAX:
+            layouts.clear()
+        first_line_of: dict[bytes, int] = {}
+        first_lines = as_array(list(map(first_line_of.setdefault, templates, range(len(templates)))))
+        table = np.empty((len(Layout._fields), len(templates)), np.int64)
+        for template, line in first_line_of.items():
+            if template not in layouts:
+                layouts[template] = layout_of(template.decode(errors="surrogatepass"), self.events.verbs)
+            table[:, line] = list(layouts[template])
+        return dict(zip(Layout._fields, table[:, first_lines], strict=True))
+
+    def _store(self, event: FileEvent, block: _Block, position: int) -> None:
+        """Store a client's event that the general parser has read."""
+        events = self.events
+        fields = {
+            "process": event.process,
+            "type": EVENT_TYPES.index(event.type),
+            "f": events.verbs.code(event.f),
+            "value": events.values.code(event.value),
+            "time": MISSING if event.time is None else event.time,
+            "client": events.clients.code(event.client),
+            "result": MISSING if event.result is ABSENT else events.values.code(event.result),
+        }
+        for name, number in fields.items():
+            block[name][position] = number
+
+
+def _read_numbers(text: bytes) -> tuple[Ints, Ints]:
+    """Return the value of each run of digits, and a mask of the runs that begin with a needless zero."""
+    digits = np.frombuffer(b" %b " % text, np.uint8) - np.uint8(ord("0"))  # other bytes become 10 or more
+    is_digit = digits < 10
+    edges = np.flatnonzero(is_digit[1:] != is_digit[:-1]) + 1
+    starts, lengths = edges[::2], edges[1::2] - edges[::2]
+    numbers = digits[starts].astype(np.int64)
+    has_leading_zero = (numbers == 0) & (lengths > 1)
+    for place in range(1, min(lengths.max(initial=0), DIGITS_MAX)):
+        numbers = np.where(lengths > place, numbers * 10 + digits.take(starts + place, mode="clip"), numbers)
+    return numbers, has_leading_zero
+
+
+def _parse_line(line: str) -> FileEvent:
+    """Parse a line with the general parser. It must hold exactly one event."""
+    parsed = list(jepsen.read(line))
+    if len(parsed) != 1 or parsed[0].key is not None:
+        raise NeedsSlowPath
+    return parsed[0]
