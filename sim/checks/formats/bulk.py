@@ -51,9 +51,7 @@ def read_in_bulk(
     if format_name not in PARSERS:
         raise NeedsSlowPath
     events = PARSERS[format_name](text)
-    verbs = set(events.verbs)
-    if not len(events.column("type")) or "" in verbs or (rules.verbs is not None and not verbs <= set(rules.verbs)):
-        raise NeedsSlowPath
+    _check_verbs(events, rules)
     pairs = _pair(events)
     _check_consistency(events, pairs)
     counts = InterpretationCounts()
@@ -67,6 +65,13 @@ def read_in_bulk(
         counts.keys = 0 if rules.independent else len(history.keys)
     counts.ambiguous = keyed.ambiguous and not rules.independent
     return history, _annotations(events, pairs), counts
+
+
+def _check_verbs(events: EventColumns, rules: "ReadOptions") -> None:
+    """Require that there are events, and that each verb in the table is allowed and belongs to some event."""
+    verbs, used = set(events.verbs), np.count_nonzero(np.bincount(events.column("f")))
+    if not used or used < len(verbs) or "" in verbs or (rules.verbs is not None and not verbs <= set(rules.verbs)):
+        raise NeedsSlowPath
 
 
 def _pair(events: EventColumns) -> _Pairs:
@@ -90,14 +95,20 @@ def _pair(events: EventColumns) -> _Pairs:
 
 
 def _check_consistency(events: EventColumns, pairs: _Pairs) -> None:
-    """Require that completions match their calls and that timestamps never decrease."""
+    """Require that completions match their calls, and that the order of the file is the order of events."""
     ended = pairs.end >= 0
     call, end = pairs.call[ended], pairs.end[ended]
     f, key, time = events.column("f"), events.column("key"), events.column("time")  # `f` is the operation's name
     mismatched = (f[call] != f[end]).any() or ((key[end] != events.keys.find(None)) & (key[call] != key[end])).any()
     timed = time != MISSING
-    if mismatched or timed.any() != timed.all() or (time[1:] < time[:-1]).any():
+    if mismatched or timed.any() != timed.all():
         raise NeedsSlowPath
+    if (time[1:] < time[:-1]).any():
+        # Jepsen's threads take a timestamp before they log, so the times of different processes can be out of order.
+        by_process = np.argsort(events.column("process"), kind="stable")
+        process, time = events.column("process")[by_process], time[by_process]
+        if not events.has_indices or ((time[1:] < time[:-1]) & (process[1:] == process[:-1])).any():
+            raise NeedsSlowPath
 
 
 def _history(events: EventColumns, pairs: _Pairs, rules: "ReadOptions", counts: InterpretationCounts) -> History:

@@ -14,7 +14,7 @@ Commas are white space, ``;`` begins a comment, ``#_`` skips a form.
 
 import re
 from collections.abc import Iterator
-from decimal import Decimal
+from decimal import Decimal, InvalidOperation
 from fractions import Fraction
 from typing import NoReturn
 
@@ -204,7 +204,10 @@ class _Reader:
             return value if value.denominator > 1 else value.numerator
         if not _DECIMAL.fullmatch(lexeme) or re.match(r"[-+]?0[0-9]", lexeme):
             self._fail(offset, f"{short_repr(lexeme)} found", "a number")
-        return Decimal(lexeme[:-1]) if lexeme[-1] == "M" else float(lexeme)
+        try:
+            return Decimal(lexeme[:-1]) if lexeme[-1] == "M" else float(lexeme)
+        except InvalidOperation:
+            self._fail(offset, f"{short_repr(lexeme)} found", "a number with a smaller exponent")
 
     def _line_at(self, offset: int) -> int:
         """Return the line of an offset. Counting is incremental, so offsets must not decrease between calls."""

@@ -7,12 +7,13 @@ general parser one by one.
 """
 
 import re
+from functools import reduce
 
 import numpy as np
 
 from sim.checks.formats import jepsen
 from sim.checks.formats.blocks import NeedsSlowPath, chunks
-from sim.checks.formats.edn_templates import DIGITS_MAX, HOLE, MASK_DIGITS, Layout, layout_of
+from sim.checks.formats.edn_templates import DIGITS_MAX, HOLE, IGNORED, MASK_DIGITS, Layout, layout_of
 from sim.checks.formats.edn_values import NOT_A_VALUE, parse_values
 from sim.checks.formats.entries import ABSENT, EVENT_TYPES, FileEvent
 from sim.checks.formats.event_columns import MISSING, EventColumns, Ints, NemesisEvent, as_array
@@ -21,14 +22,16 @@ from sim.checks.formats.value_texts import ValueTexts
 
 _STRING = r'"(?:[^"\\\n]|\\.)*+"'
 _FLAT_MAP = r"\{[^{}\n]*+\}"
-_MAP = rf'\{{(?:[^{{}}"\n]++|{_STRING}|{_FLAT_MAP})*+\}}'
-_VALUE_FIELD = re.compile(
-    rf':value ({_FLAT_MAP}|[^,{{}}\n]*+(?=, :|\}}\r?$)|(?:[^,{{}}"\n]++|,(?! :)|{_STRING}|{_MAP})*+)', re.MULTILINE
-)
-"""Guesses where a value ends. The first two alternatives are shortcuts for speed.
+_MAP = reduce(lambda inner, _: rf'\{{(?:[^{{}}"\n]++|{_STRING}|{inner})*+\}}', range(4), _FLAT_MAP)
+"""A map or set with up to four levels of maps inside."""
+_FORM = rf'{_FLAT_MAP}|[^,{{}}\n]*+(?=, :|\}}\r?$)|(?:[^,{{}}"\n]++|,(?! :)|{_STRING}|{_MAP})*+'
+"""Guesses where the content of a field ends. The first two alternatives are shortcuts for speed.
 
 A wrong guess does no harm: the text is then not exactly one value, and its line goes to the general parser.
 """
+_VALUE_FIELD = re.compile(f":value ({_FORM})", re.MULTILINE)
+_IGNORED_FIELD = re.compile(rf"((?:, |\{{):(?!(?:process|type|f|value|time|index) )[\w/?-]++ )({_FORM})", re.MULTILINE)
+_KEEP_SURROGATES = "surrogatepass"
 _TEMPLATES_MAX = 10_000
 """The cache is emptied when it holds more templates than this."""
 
@@ -38,7 +41,7 @@ _Block = dict[str, Ints]
 
 def read_edn_columns(text: str) -> EventColumns:
     """Parse a file. Raise NeedsSlowPath if a line does not hold exactly one event."""
-    if HOLE in text:
+    if HOLE in text or IGNORED in text:
         raise NeedsSlowPath
     reader = _Reader()
     for chunk in chunks(text):
@@ -52,7 +55,7 @@ class _Reader:
     def __init__(self) -> None:
         self.events = EventColumns()
         self._values = ValueTexts(self.events.values, parse_values, EDN_NOTATIONS)
-        self._layouts: dict[bytes, Layout] = {}
+        self._layouts: dict[str, Layout] = {}
 
     def add(self, chunk: str) -> None:
         events = self.events
@@ -75,11 +78,16 @@ class _Reader:
     def _read_usual_lines(self, chunk: str) -> tuple[_Block, Ints]:
         """Return the fields of all lines, and a mask of the unusual lines, whose fields are not valid."""
         pieces = _VALUE_FIELD.split(chunk)
-        without_values = f":value {HOLE}".join(pieces[::2]).encode(errors="surrogatepass")
-        layout = self._layout_columns(without_values.translate(MASK_DIGITS).split(b"\n"))
+        without_values = f":value {HOLE}".join(pieces[::2])
+        templates, template_of_line = _templates(without_values)
+        if _IGNORED_FIELD.search("\n".join(templates)):
+            without_values = self._without_ignored_fields(without_values)
+            templates, template_of_line = _templates(without_values)
+        table = np.array([self._layout(template) for template in templates])
+        layout = dict(zip(Layout._fields, table.T[:, template_of_line], strict=True))
         is_usual = layout["type"] != MISSING
 
-        numbers, has_leading_zero = _read_numbers(without_values)
+        numbers, has_leading_zero = _read_numbers(without_values.encode(errors=_KEEP_SURROGATES))
         ends = np.cumsum(layout["numbers"])
         starts = ends - layout["numbers"]
         is_usual[np.searchsorted(ends, np.flatnonzero(has_leading_zero), side="right")] = False
@@ -100,19 +108,23 @@ class _Reader:
         block |= {"key": np.full(size, events.keys.code(None)), "client": np.full(size, events.clients.code(None))}
         return block, ~is_usual | (values == NOT_A_VALUE)
 
-    def _layout_columns(self, templates: list[bytes]) -> _Block:
-        """Return one array for each field of `Layout`, with an item for each line."""
+    def _without_ignored_fields(self, text: str) -> str:
+        """Put IGNORED in place of the content of each field that does not affect its event, if the content is valid."""
+        pieces = _IGNORED_FIELD.split(text)
+        contents = pieces[2::3]
+        pieces[2::3] = [
+            content if code == NOT_A_VALUE or HOLE in content else IGNORED
+            for content, code in zip(contents, self._values.code_all(contents), strict=True)
+        ]
+        return "".join(pieces)
+
+    def _layout(self, template: str) -> Layout:
         layouts = self._layouts
-        if len(layouts) > _TEMPLATES_MAX:
-            layouts.clear()
-        first_line_of: dict[bytes, int] = {}
-        first_lines = as_array(list(map(first_line_of.setdefault, templates, range(len(templates)))))
-        table = np.empty((len(Layout._fields), len(templates)), np.int64)
-        for template, line in first_line_of.items():
-            if template not in layouts:
-                layouts[template] = layout_of(template.decode(errors="surrogatepass"), self.events.verbs)
-            table[:, line] = list(layouts[template])
-        return dict(zip(Layout._fields, table[:, first_lines], strict=True))
+        if template not in layouts:
+            if len(layouts) > _TEMPLATES_MAX:
+                layouts.clear()
+            layouts[template] = layout_of(template, self.events.verbs)
+        return layouts[template]
 
     def _store(self, event: FileEvent, block: _Block, position: int) -> None:
         """Store a client's event that the general parser has read."""
@@ -128,6 +140,15 @@ class _Reader:
         }
         for name, number in fields.items():
             block[name][position] = number
+
+
+def _templates(text: str) -> tuple[list[str], Ints]:
+    """Return the distinct lines of a text with their digits masked, and for each line its index among them."""
+    lines = text.encode(errors=_KEEP_SURROGATES).translate(MASK_DIGITS).split(b"\n")
+    first_line_of: dict[bytes, int] = {}
+    first_lines = as_array(list(map(first_line_of.setdefault, lines, range(len(lines)))))
+    distinct = [template.decode(errors=_KEEP_SURROGATES) for template in first_line_of]
+    return distinct, np.searchsorted(list(first_line_of.values()), first_lines)
 
 
 def _read_numbers(text: bytes) -> tuple[Ints, Ints]:

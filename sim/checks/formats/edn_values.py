@@ -21,7 +21,8 @@ _SIMPLE = re.compile(f"{_NUMBERS_AND_BRACKETS}(?:(?:{_WORD}){_NUMBERS_AND_BRACKE
 """Numbers, keywords, quoted words, nil and vectors of them. Simple replacements turn these into JSON."""
 _KEYWORD = re.compile(r":(?<![^\[,]:)([a-z0-9-]+)")
 """A keyword in a `_SIMPLE` text whose spaces have become commas. It does not match inside a quoted word."""
-_SET_OF_NUMBERS = re.compile(r"#\{([0-9 ,-]*)\}")
+_FLAT = re.compile(r"(#?)\{([0-9 ,-]*)\}")
+"""Maps and sets of numbers."""
 _decode_integers = msgspec.json.Decoder(list[int]).decode
 
 
@@ -45,11 +46,14 @@ def parse_values(texts: list[str], pool: InternPool, table: InternTable) -> list
 
 
 def _parse_one(text: str, pool: InternPool, table: InternTable) -> int:
-    flat = _SET_OF_NUMBERS.fullmatch(text)
-    if flat and (numbers := _decode_numbers(flat[1].replace(", ", ",").replace(" ", ","))):
-        members = frozenset(pool.intern(numbers))
-        if len(members) == len(numbers):
-            return table.code(members)
+    flat = _FLAT.fullmatch(text)
+    if flat and (numbers := _decode_numbers(flat[2].replace(", ", ",").replace(" ", ","))):
+        if flat[1]:
+            members = frozenset(pool.intern(numbers))
+            if len(members) == len(numbers):
+                return table.code(members)
+        elif 2 * len(set(keys := numbers[::2])) == len(numbers):
+            return table.code_plain([pool.intern(sorted(zip(keys, numbers[1::2], strict=True)))])[0]
     if ";" in text or TUPLE_TAG in text:  # both affect more than the value: ";" starts a comment, the tag adds a key
         return NOT_A_VALUE
     try:

@@ -50,6 +50,11 @@ class EventColumns:
     def column(self, name: str) -> Ints:
         return np.frombuffer(self._columns[name], dtype=np.int64 if name in _INT64_COLUMNS else np.int32)
 
+    @property
+    def has_indices(self) -> bool:
+        """Whether any line has the field ``index``."""
+        return self._last_index >= 0
+
     def number_lines(self, indices: Ints) -> Ints:
         """Return the numbers of the next lines. `indices` holds their optional field ``index``, which must increase."""
         present = np.append(self._last_index, indices[indices != MISSING])

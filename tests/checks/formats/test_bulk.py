@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
@@ -106,6 +107,28 @@ def test_each_layout_needs_the_general_parser_only_once(monkeypatch: pytest.Monk
     assert len(parsed) == 5
 
 
+def test_fields_that_differ_in_every_line_add_no_layouts(monkeypatch: pytest.MonkeyPatch) -> None:
+    line = '{{:process {0}, :type :invoke, :f :read, :node "db-0{0}", :id "{1:x}", :error {{:at #{{:a}}, :n {1}}}}}\n'
+    text = "".join(line.format(process, 7**process) for process in range(10, 60))
+    assert agrees(text, "jepsen")
+    parse = Mock(wraps=jepsen.read)
+    monkeypatch.setattr(jepsen, "read", parse)
+    read_edn_columns(text)
+    assert parse.call_count == 1
+
+
+def test_times_of_different_processes_may_decrease_if_indices_confirm_the_order() -> None:
+    crossed = LAYOUTS.replace(":time 2", ":time 0")
+    assert agrees(crossed, "jepsen")
+    assert told(re.sub(r", :index \d", "", crossed), "jepsen", ReadOptions()) is None
+    assert told(LAYOUTS.replace(":time 4", ":time 2"), "jepsen", ReadOptions()) is None
+
+
+def test_a_verb_that_only_a_template_has_does_not_change_the_history() -> None:
+    text = "{:process 0, :type :invoke, :f :txn, :value [1 nil] :sim/f :read}"
+    assert told(text, "jepsen", ReadOptions()) is None or agrees(text, "jepsen")
+
+
 def test_options_are_kept() -> None:
     assert agrees(PAIRS, "jepsen", independent=True, failed_cas="mismatch")
 
@@ -194,7 +217,18 @@ def test_digits_and_field_names_inside_other_fields_are_not_mistaken(field: str,
     assert agrees(LAYOUTS.replace(before, f"{field}, {before}"), "jepsen")
 
 
-@pytest.mark.parametrize("field", [":error 1/0", ":error #{2 2}", ":error 07", r':error "\ud800"', ":a1 1, :a1 2"])
+@pytest.mark.parametrize(
+    "field",
+    [
+        ":error 1/0",
+        ":error #{2 2}",
+        ":error 07",
+        r':error "\ud800"',
+        ":a1 1, :a1 2",
+        ":error {:a 0, 2 0, 2.0 0}",
+        ":error 1e9999999999999999999M",
+    ],
+)
 def test_a_field_whose_digits_make_it_invalid_is_refused(field: str) -> None:
     assert told(LAYOUTS.replace(":index 2", f":index 2, {field}"), "jepsen", ReadOptions()) is None
 
