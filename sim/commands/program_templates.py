@@ -13,9 +13,12 @@ JOURNAL = Path("NAME.jsonl")
 async def main() -> None:
     table: dict[str, str] = {}
     if JOURNAL.exists():
-        lines = JOURNAL.read_text().splitlines(keepends=True)
-        table.update(json.loads(line) for line in lines if line.endswith("\\n"))  # the last line may be torn
+        data = JOURNAL.read_bytes()
+        complete = data[: data.rfind(b"\\n") + 1]  # a power cut may have torn the last line
+        os.truncate(JOURNAL, len(complete))
+        table.update(map(json.loads, complete.splitlines()))
     journal = JOURNAL.open("a")
+    os.fsync(journal.fileno())  # a killed process may have left lines in the page cache only
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while line := await reader.readline():
@@ -28,8 +31,9 @@ async def main() -> None:
             writer.write(json.dumps(table.get(key)).encode() + b"\\n")
         writer.close()
 
-    async with await asyncio.start_server(talk, port=7000) as server:
-        await server.serve_forever()
+    with journal:
+        async with await asyncio.start_server(talk, port=7000) as server:
+            await server.serve_forever()
 
 
 class Client:

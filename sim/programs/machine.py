@@ -318,7 +318,9 @@ class Machine:
         connection = self._connection_by_handle.get(handle)
         if connection is not None:
             connection.user_timeout = user_timeout
-            if keepalive is not None:
+            if keepalive is None:
+                connection.stop_keepalive()
+            else:
                 connection.keep_alive(*keepalive)
 
     def on_data_read(self, handle: int, size: int) -> None:

@@ -145,6 +145,10 @@ class Connection:
         self._keepalive, self._keepalive_probes_sent = (idle, interval, count), 0
         self._keepalive_timer.set(idle)
 
+    def stop_keepalive(self) -> None:
+        self._keepalive = None
+        self._keepalive_timer.stop()
+
     def _on_keepalive_timer(self) -> None:
         assert self._keepalive is not None
         _, interval, count = self._keepalive

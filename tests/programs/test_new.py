@@ -1,7 +1,10 @@
 """What `sim new --program` writes runs, and needs its fsync."""
 
+import asyncio
+import runpy
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -19,3 +22,14 @@ def test_a_new_program_passes_until_its_sync_is_taken_out(tmp_path: Path, monkey
     program = Path("shelf.py")
     program.write_text(program.read_text().replace("os.fsync(journal.fileno())", "pass"))
     assert run(load("shelf.yaml", SHORT)).verdict == "fail"
+
+
+def test_a_new_program_cuts_off_a_torn_line_before_it_appends(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(asyncio, "start_server", Mock(side_effect=InterruptedError))
+    assert main(["new", "--program", "shelf"]) == 0
+    journal = Path("shelf.jsonl")
+    journal.write_text('["k", "whole"]\n["k", "to')
+    with pytest.raises(InterruptedError):
+        asyncio.run(runpy.run_path("shelf.py")["main"]())
+    assert journal.read_text() == '["k", "whole"]\n'

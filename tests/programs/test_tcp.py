@@ -146,6 +146,19 @@ def test_keepalive_finds_a_silent_side_and_leaves_one_that_answers_alone() -> No
     assert line.a_side.told == ["opened", f"broke {errno.ETIMEDOUT}"]
 
 
+def test_an_idle_connection_survives_a_cut_once_keepalive_is_off() -> None:
+    cut = [False]
+    line = Line(lambda _: None if cut[0] else DELAY)
+    line.clock.run(SECOND)
+    line.a.keep_alive(10 * SECOND, 2 * SECOND, 3)
+    line.a.stop_keepalive()
+    line.other.write(b"traffic must not restart the probes")
+    line.clock.run(SECOND)
+    cut[0] = True
+    line.clock.run(100 * SECOND)
+    assert line.a_side.told == ["opened"]
+
+
 def test_a_side_gives_up_earlier_if_it_was_told_how_long_to_wait() -> None:
     cut = [False]
     line = Line(lambda _: None if cut[0] else DELAY)
