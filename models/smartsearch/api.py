@@ -30,7 +30,7 @@ class Api(Actor):
     def on_start(self) -> None:
         self._replica: IndexReplica | None = None
         if self._settings.index == "replica":
-            self._replica = IndexReplica(self.disk)
+            self._replica = IndexReplica(self.disk, self.emit)
             self._retrieval = self._parts.retrieval(self._replica, self._parts.embedding())
             self.spawn(self._follow_index(self._replica))
 

@@ -5,6 +5,7 @@ The client's `Script` lists its steps. Each step has a verb, which names the ope
 
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
+from itertools import product
 
 from models.smartsearch import text
 from models.smartsearch.ingestion import messages as m
@@ -18,7 +19,7 @@ from sim.retries import RetryingClient
 
 VERBS = {"submit": 0, "status": 0, "search": 0}
 """The operations that a workload can name, each with its number of arguments besides the key."""
-ADMIN_VERBS = {"revive": 0, "replay": 0, "reindex": 0, "garbage": 0}
+ADMIN_VERBS = {"revive": 0, "replay": 0, "reindex": 0, "garbage": 0, "two_tenants": 0}
 TENANTS = ("ann", "bob")
 BACKOFF = 20 * MS
 DRAIN_HEARTBEATS = 6
@@ -53,6 +54,7 @@ class SearchClient(Actor):
             "replay": self._replay,
             "reindex": self._reindex,
             "garbage": self._append_undecodable_record,
+            "two_tenants": self._act_as_two_tenants,
         }
 
     async def _run(self) -> None:
@@ -117,6 +119,15 @@ class SearchClient(Actor):
         self._serial += 1
         with self.operation("search", key=tenant, arg=query) as operation:
             operation.ok((await self.ask_api(m.Search(tenant, query, self._settings.results, self._serial))).documents)
+
+    async def _act_as_two_tenants(self, step: Step) -> None:
+        """Let each tenant submit a text under one request id, and ask for the status of both documents."""
+        request, known = f"{self.name}.{step.key}", len(self._accepted)
+        for tenant in TENANTS:
+            await self._submit_and_record(tenant, request, self._random_document())
+        for tenant, (*_, doc) in product(TENANTS, self._accepted[known:]):
+            with suppress(Refused, Timeout):
+                await self.ask_api(m.AskStatus(tenant, doc))
 
     # Admin commands, which the history does not record
 

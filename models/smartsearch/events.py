@@ -40,6 +40,7 @@ class Produced(Event):
     sequence: int
     key: str
     digest: bytes  # an 8-byte hash of the record
+    time: int = 0  # the record's timestamp, in ns on the leader's clock
 
 
 class Replicated(Event):
@@ -67,6 +68,14 @@ class LogStartAdvanced(Event, tag="StartRose"):
 
     partition: int
     start: int
+
+
+class SegmentExpired(Event):
+    """A replica's retention has deleted the records below `start`, at the time `at` on the broker's clock."""
+
+    partition: int
+    start: int
+    at: int
 
 
 class Acked(Event):
@@ -137,6 +146,31 @@ class IsrLoaded(Event):
     eligible: tuple[str, ...]
 
 
+class IsrAdopted(Event):
+    """A registered broker has applied this version of a partition's state."""
+
+    partition: int
+    epoch: int
+    version: int
+    isr: tuple[str, ...]
+
+
+class IsrProposed(Event):
+    """A leader asks the controller to replace the ISR of this version."""
+
+    partition: int
+    version: int
+    isr: tuple[str, ...]
+
+
+class ControllerStarted(Event):
+    """The controller has loaded these numbers from its disk."""
+
+    versions: tuple[tuple[int, int], ...]  # (partition, version)
+    broker_epochs: tuple[tuple[str, int], ...]
+    producer_epochs: tuple[tuple[int, int], ...]  # (producer id, epoch)
+
+
 class UncleanElection(Event):
     """The controller elected a leader that may lack acknowledged records."""
 
@@ -168,6 +202,14 @@ class OffsetCommitted(Event):
     at: int
 
 
+class PositionsServed(Event):
+    """The coordinator of `epoch` tells a consumer the group's committed offsets."""
+
+    group: str
+    epoch: int
+    offsets: tuple[tuple[int, int], ...]  # (partition, offset)
+
+
 class CommitConfirmed(Event):
     """A consumer considers its commit stored and will not retry it."""
 
@@ -181,6 +223,7 @@ class Rebalancing(Event):
 
     group: str
     why: str
+    epoch: int = 0  # of the offsets partition
 
 
 class Handled(Event):

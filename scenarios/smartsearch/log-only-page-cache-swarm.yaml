@@ -20,6 +20,7 @@ workload:
   - {system: log, clients: 4, rate: 40/s, keys: 4, mix: {append: 3, read: 1}, timeout: 300ms}
 faults:
   - {every: {exponential: 500ms}, for: 5ms..100ms, crash: {nodes: n2}}
+  - {every: 700ms, for: 1ms, hold: {messages: AlterIsr}}  # some seeds deliver proposals after the next crash
 nemesis:
   every: {exponential: 150ms}
   for: 20ms..1500ms
@@ -31,6 +32,7 @@ nemesis:
   aimed: 60%
   choose:
     faults.0.crash.disk: [lose-unsynced, torn, reordered, wipe]
+    faults.1.for: [1ms, 400ms]
   parameters:
     log: {partitions: [1, 2], replica_lag: [300ms, 2s], segment_records: [64, 4], fetch_max: [50, 2]}
 checks:

@@ -34,7 +34,9 @@ nemesis:
     network.loss: [0.1%, 3%]
     network.latency: [{lognormal: {median: 500us, p99: 3ms}}, {lognormal: {median: 4ms, p99: 40ms}}]
     nemesis.every: [{exponential: 150ms}, {exponential: 600ms}, {exponential: 2s}]
-    faults:  # leaders crash while acknowledgements are lost, or leaders are cut off and all brokers restart
+    # Leaders crash while acknowledgements are lost, or are cut off while all brokers restart. A follower is killed
+    # before its sync and then loses power. Brokers learn late of elections.
+    faults:
       - []
       - - {every: {exponential: 200ms}, for: 5ms..400ms, crash: {nodes: leader}}
         - {every: {exponential: 500ms}, for: 1s..2s, hold: {to: [c1, c2], messages: Appended, drop: true}}
@@ -43,6 +45,12 @@ nemesis:
       - - {every: 600ms, for: 300ms..450ms, partition: {groups: [leader, others]}}
         - {after: Truncated, times: 20, for: 300ms..800ms, hold: {messages: Fetched}}
         - {every: 1100ms, for: 5ms..50ms, crash: {nodes: "role:broker"}}
+      - - {after: {event: Replicated, node: n2}, times: 20, for: 5ms, crash: {nodes: n2, disk: keep}}
+        - {every: {exponential: 250ms}, for: 5ms, crash: {nodes: n2, disk: lose-unsynced}}
+      - - {every: {exponential: 400ms}, for: 5ms..50ms, crash: {nodes: "random:1"}}
+        - {every: 500ms, for: 100ms..200ms, hold: {from: n4, to: "random:2"}}
+        - {every: {exponential: 600ms}, for: 50ms..150ms, hold: {messages: Fetched}}
+        - {every: 700ms, for: 5ms..50ms, crash: {nodes: leader}}
   parameters:
     log:
       partitions: [1, 2]

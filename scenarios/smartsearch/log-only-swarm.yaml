@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # The log alone: a short fault phase, then a settle phase. Every append is synced, so any number of brokers may crash at once.
-# Some seeds stop the load with the faults, lose a broker for good, or have more consumers than partitions.
+# Some seeds stop the load with the faults, lose a broker or a consumer for good, or have more consumers than partitions.
 # Expected: pass.
 version: 1
 name: smartsearch-log-only-swarm
@@ -37,6 +37,7 @@ nemesis:
         - {at: 2s, for: 500ms..1s, crash: {nodes: n2}}
       - - {at: 1s, crash: {nodes: n3, restart: never}}
         - {every: 1s, for: 200ms..1s, crash: {nodes: n2}}
+      - - {at: 2400ms, crash: {nodes: n6, restart: never}}
       - - {every: {exponential: 700ms}, for: 100ms..2s, partition: {isolate: "role:controller"}}
         - {every: {exponential: 700ms}, for: 5ms..500ms, crash: {nodes: "role:controller"}}
       - - {at: 100ms, partition: {groups: [n1, [n2, n3, n4, c1, c2]]}}

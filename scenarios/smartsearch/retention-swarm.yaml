@@ -36,5 +36,5 @@ nemesis:
       - [{every: {exponential: 500ms}, for: 500ms..3s, partition: {groups: ["role:api", "role:broker"]}}]
       - [{every: {exponential: 500ms}, for: 500ms..3s, partition: {groups: ["role:worker", "role:broker"]}}]
   parameters:
-    search: {segment_records: [1, 4], retention_age: [20ms, 300ms], in_flight: [1, 3]}
+    search: {segment_records: [1, 4], retention_age: [20ms, 300ms], in_flight: [1, 3], results: [5, 100]}
 expect: pass

@@ -18,9 +18,11 @@ network:
 workload:
   - {system: search, clients: 3, rate: 15/s, keys: 4, mix: {submit: 3, status: 1, search: 2}, timeout: 300ms}
   - {system: search, timeout: 300ms, operations: [{at: 800ms, client: c4, reindex: 2}, {at: 1200ms, client: c4, revive: 0}, {at: 1400ms, client: c4, reindex: 3}]}
+  - {system: search, timeout: 300ms, operations: [{at: 300ms, client: c5, two_tenants: 1}, {at: 1700ms, client: c5, reindex: 2}]}
 faults:
   - {at: 50ms, link: {from: "role:database", to: servers, both: false, loss: 10%}}
   - {at: 50ms, straggle: {to: "role:database", share: 50%, max_delay: 1s}}
+  - {at: 700ms, for: 1ms, hold: {messages: MarkSent, drop: true}}  # the relay then sends old rows after newer ones
 nemesis:
   every: {exponential: 400ms}
   for: 10ms..500ms
@@ -30,14 +32,22 @@ nemesis:
   stragglers: 30%
   aimed: 70%
   choose:
+    network.duplicate: [0%, 30%]
     faults.0.link.loss: [1%, 10%, 20%]
     faults.1.straggle.share: [20%, 100%]
+    faults.2.for: [1ms, 400ms]
   parameters:
     search:
       in_flight: [1, 3]
       index: [inline, replica]
       paragraphs: [1, 1, 8]
-      poison: [0, 20]
-      attempts_max: [1, 2, 5]
+      poison: [0, 20, 60]
+      embed_delay: [8500us, 70ms]
+      attempts_max: [1, 2, 5, 5]
+      backlog_max: [1000, 1000, 4]
+      results: [5, 100]
+      lease: [200ms, 200ms, 45ms]
+      retry_first: [20ms, 50ms]
+      retry_cap: [50ms, 400ms]
 machines: {restart: 20ms}
 expect: pass

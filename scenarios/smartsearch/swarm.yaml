@@ -43,6 +43,7 @@ nemesis:
       - []
       - [{every: {exponential: 700ms}, for: 5ms..100ms, crash: {nodes: "role:database", disk: lose-unsynced}}]
       - [{after: Claimed, times: 3, for: 700ms..1500ms, pause: {nodes: n11}}]
+      - [{after: Claimed, times: 1, crash: {nodes: n11, restart: never}}, {at: 2s, crash: {nodes: n8, restart: never}}]  # a worker and a relay
   parameters:
     search:
       in_flight: [1, 3]
@@ -53,4 +54,5 @@ nemesis:
       poison: [0, 15]
       attempts_max: [1, 3, 6]
       backlog_max: [1000, 1000, 5]
+      results: [5, 100]
 expect: pass

@@ -96,6 +96,8 @@ class Database(Server):
             return
         self._journal.append(transaction)
         self.tables.apply(transaction)
+        if transaction.jobs:
+            self.emit(e.JobsChanged(self.tables.event_count, self.monotonic()))
         for event in transaction.events:
             self.emit(event)
         last_emitted_serial = self.tables.event_count
@@ -152,6 +154,7 @@ class Database(Server):
         with self._transaction() as txn:
             owns_job = self.claims.renew(txn, request, self.monotonic())
         if owns_job:
+            self.emit(e.LeaseRenewed(request.doc, request.job, request.attempt, self.monotonic()))
             return m.Done()
         self.refuse(caller, m.FENCED)
         return None
@@ -172,6 +175,8 @@ class Database(Server):
     def fail(self, caller: Caller, request: m.Fail) -> m.Status | None:
         with self._transaction() as txn:
             owns_job = self.claims.fail(txn, request, self.monotonic())
+            if owns_job:
+                self.emit(e.FailureAccepted(request.doc, request.job, request.attempt, request.retryable))
         return self._status_or_fenced(caller, request.doc, request.job, owns_job)
 
     @on(m.BadRecord)
@@ -252,4 +257,5 @@ class Database(Server):
             return None
         with self._transaction() as txn:
             self.sweeper.reindex(txn, request.version, self.monotonic())
+        self.emit(e.ReindexAccepted(request.version))
         return m.Status(m.READY, attempt=0)

@@ -192,3 +192,42 @@ class StatusSeen(Event):
     tenant: str
     doc: int
     state: str
+
+
+class JobsChanged(Event):
+    """A transaction changes jobs at the time `at` on the database's clock. Its events follow, up to number `last`."""
+
+    last: int
+    at: int
+
+
+class LeaseRenewed(Event):
+    """The database has extended an attempt's lease, at the time `at` on its clock."""
+
+    doc: int
+    job: int
+    attempt: int
+    at: int
+
+
+class FailureAccepted(Event):
+    """The database accepts a worker's report of a failed attempt. The events of the transaction follow."""
+
+    doc: int
+    job: int
+    attempt: int
+    retryable: bool
+
+
+class ReindexAccepted(Event):
+    """The database has stored an operator's request for this version of the embedding model."""
+
+    version: int
+
+
+class IndexEntryReplaced(Event):
+    """The index replica serves the attempt `current` of a document instead of the attempt `previous`."""
+
+    doc: int
+    previous: int
+    current: int

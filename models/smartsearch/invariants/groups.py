@@ -1,6 +1,15 @@
 """Safety checks of Kafka-style consumer groups: partition ownership and offset commits."""
 
-from models.smartsearch.events import CommitConfirmed, Generation, Handled, LogStartAdvanced, OffsetCommitted
+from models.smartsearch.events import (
+    BecameLeader,
+    CommitConfirmed,
+    Generation,
+    Handled,
+    LogStartAdvanced,
+    OffsetCommitted,
+    PositionsServed,
+    Rebalancing,
+)
 from models.smartsearch.invariants.base import LogCheck
 from models.smartsearch.invariants.replica_logs import ReplicaLogs
 from sim import Emitted
@@ -114,3 +123,60 @@ class CommitStored(Invariant):
                 f"{node_and_time(emitted)} considers offset {event.offset} of partition {event.partition} committed"
             )
             self.report_violation(emitted, f"{detail}, but no coordinator has stored it")
+
+
+class ResumesAtCommit(Invariant):
+    """A coordinator serves the newest offset that it or an earlier coordinator has committed, or a later one.
+
+    The commits of later coordinators are not required, because a deposed coordinator cannot know them. A new
+    coordinator admits no member before it has replayed the records of its predecessors.
+    """
+
+    name = "resumes-at-commit"
+    claim = "every consumer was told the group's committed offsets"
+    events_under_test = (PositionsServed,)
+
+    def __init__(self, offsets_partition: int) -> None:
+        self._offsets_partition = offsets_partition
+        self._epochs: dict[str, int] = {}  # broker -> the last epoch in which it coordinated
+        self._elections: dict[int, Emitted[BecameLeader]] = {}  # by epoch
+        self._replayed_ends: dict[str, int] = {}  # by broker
+        # (group, partition) -> position in the offsets partition -> (coordinator's epoch, commit)
+        self._commits: dict[tuple[str, int], dict[int, tuple[int, Emitted[OffsetCommitted]]]] = {}
+
+    @sees(BecameLeader)
+    def _on_leader(self, emitted: Emitted[BecameLeader]) -> None:
+        if emitted.event.partition == self._offsets_partition:
+            self._epochs[emitted.node] = emitted.event.epoch
+            self._elections[emitted.event.epoch] = emitted
+
+    @sees(Generation, OffsetCommitted)
+    def _on_record(self, emitted: Emitted[Generation | OffsetCommitted]) -> None:
+        self._replayed_ends[emitted.node] = emitted.event.at + 1
+
+    @sees(Rebalancing)
+    def _on_rebalance(self, emitted: Emitted[Rebalancing]) -> None:
+        election, replayed = self._elections.get(emitted.event.epoch), self._replayed_ends.get(emitted.node, 0)
+        if election is not None and replayed < election.event.end:
+            detail = f"{node_and_time(emitted)} coordinates after it has replayed {replayed} records"
+            self.report_violation(emitted, f"{detail} of {election.event.end}", election, variant="not-loaded")
+
+    @sees(OffsetCommitted)
+    def _on_commit(self, emitted: Emitted[OffsetCommitted]) -> None:
+        event = emitted.event
+        commits = self._commits.setdefault((event.group, event.partition), {})
+        commits.setdefault(event.at, (self._epochs.get(emitted.node, 0), emitted))
+
+    @sees(PositionsServed)
+    def _on_served(self, emitted: Emitted[PositionsServed]) -> None:
+        event = emitted.event
+        for (group, partition), commits in self._commits.items():
+            newest = max((at for at, (epoch, _) in commits.items() if epoch <= event.epoch), default=None)
+            if group != event.group or newest is None:
+                continue
+            served, (_, required) = dict(event.offsets).get(partition), commits[newest]
+            if not any(at >= newest and commit.event.offset == served for at, (_, commit) in commits.items()):
+                detail = f"{node_and_time(emitted)} serves offset {served} of partition {partition}"
+                self.report_violation(
+                    emitted, f"{detail}, but {node_and_time(required)} committed {required.event.offset}", required
+                )

@@ -58,10 +58,12 @@ class Liveness(ConsumerProgressCheck):
     def at_end(self, record: RunRecord) -> None:
         if self._settings.only_log:
             self.not_judged("there are no documents")
-        elif record.down:  # the nodes that never restarted
+        elif self._irreplaceable(record.down):  # `down` holds the nodes that never restarted
             self.not_judged(f"{', '.join(record.down)} did not come back")
         else:
             self.settle_needed_ns = pipeline_recovery_ns(self._settings) + self._backlog_ns(record.settle_ns)
+            if set(record.down).intersection(self._layout.relays):
+                self.settle_needed_ns += self._settings.relay_lease
             super().at_end(record)
 
     def after_settle(self, record: RunRecord) -> None:

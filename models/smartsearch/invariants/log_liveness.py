@@ -1,7 +1,8 @@
 """Checks that the Kafka-style log recovers in the settle phase, the end of a run in which all faults are healed.
 
 Replicas must be in sync, consumers must catch up, appends must succeed and rebalances must stop. The log must recover
-even if some brokers never restart, as long as each partition keeps `min_isr` replicas.
+even if some brokers or consumers never restart, as long as each partition keeps `min_isr` replicas and one consumer
+remains.
 """
 
 from models.smartsearch import events as e
@@ -35,6 +36,14 @@ class ConsumerProgressCheck(LivenessCheck):
     @sees(e.OffsetCommitted)
     def _on_commit(self, emitted: Emitted[e.OffsetCommitted]) -> None:
         self._commits.setdefault(emitted.event.partition, []).append(emitted)
+
+    def _irreplaceable(self, down: tuple[str, ...]) -> set[str]:
+        """Return the nodes that stay down, except the workers and relays whose work another one can take over."""
+        lost = set(down)
+        for peers in (self._layout.workers, self._layout.relays):
+            if not lost.issuperset(peers):
+                lost.difference_update(peers)
+        return lost
 
     def _check_consumed(self, healed_at: int, deadline: int, log_starts: dict[int, int]) -> None:
         """Require the group to consume all records from before `healed_at`, the start of the settle phase.
@@ -93,7 +102,7 @@ class LogLiveness(ConsumerProgressCheck):
             self.not_judged(f"{', '.join(record.down)} did not come back")
             return
         healed_at, deadline = record.settle_ns, record.settle_ns + self.settle_needed_ns
-        self._check_in_sync(deadline, self._settings.replication - len(record.down))
+        self._check_in_sync(deadline, self._replicas_left(record.down))
         if self._settings.only_log:  # the log runs without the document pipeline
             self._check_consumed(healed_at, deadline, self._log_starts)
             self._check_stable(deadline)
@@ -102,14 +111,17 @@ class LogLiveness(ConsumerProgressCheck):
     def _cannot_recover(self, down: tuple[str, ...]) -> bool:
         """Return whether the nodes that stay down make recovery impossible.
 
-        The log can recover only if all those nodes are brokers, enough brokers remain, and every partition has a
+        The log can recover only if the controller, a consumer and enough brokers remain, and every partition has a
         possible leader.
         """
-        others = set(down).difference(self._layout.brokers)
+        others = self._irreplaceable(down).difference(self._layout.brokers)
         last = [isr_events[-1].event for isr_events in self._isr_events.values()]
         # `eligible` replicas are outside the in-sync set, but are safe to elect.
         offline = any(not state.leader and {*state.isr, *state.eligible} <= set(down) for state in last)
-        return bool(others) or self._settings.replication - len(down) < self._settings.min_isr or offline
+        return bool(others) or self._replicas_left(down) < self._settings.min_isr or offline
+
+    def _replicas_left(self, down: tuple[str, ...]) -> int:
+        return self._settings.replication - len(set(down).intersection(self._layout.brokers))
 
     def _check_stable(self, deadline: int) -> None:
         for rebalance in self._rebalances:

@@ -4,10 +4,13 @@ from models.smartsearch.events import (
     BecameLeader,
     FollowerEpochChanged,
     HighWatermark,
+    IsrAdopted,
     IsrChanged,
     IsrLoaded,
     LogsKept,
+    Produced,
     Recovered,
+    Replicated,
     SequenceUsed,
 )
 from models.smartsearch.invariants.base import LogCheck
@@ -105,6 +108,66 @@ class IsrComplete(LogCheck):
                     f"{detail}, but the log of {member}, which may be elected, ends at {end}",
                     variant="not-replicated",
                 )
+            self._compare_last_record(emitted, member)
+
+    def _compare_last_record(self, emitted: Emitted[HighWatermark], member: str) -> None:
+        partition, offset = emitted.event.partition, emitted.event.offset - 1
+        ours, theirs = (self._logs.log_of(broker, partition).at(offset) for broker in (emitted.node, member))
+        if ours is not None and theirs is not None and ours.digest != theirs.digest:
+            detail = f"{node_and_time(emitted)} commits offset {offset} of partition {partition}"
+            self.report_violation(
+                emitted, f"{detail}, but {member} has another record there", theirs.appended, variant="other-record"
+            )
+
+
+class EpochFences(Invariant):
+    """Replication stays within one leader epoch.
+
+    A follower appends only records that the leader of its current epoch has had. A leader commits only when every
+    member of its ISR has entered the leader's epoch.
+    """
+
+    name = "epoch-fences"
+    claim = "no fetch of an earlier epoch took effect"
+    events_under_test = (Replicated,)
+
+    def __init__(self) -> None:
+        self._leaders: dict[tuple[int, int], str] = {}  # by (partition, epoch)
+        self._epochs: dict[tuple[str, int], int] = {}  # by (broker, partition)
+        # (broker, partition, an epoch that it has entered) -> the replicas that never left its ISR in that epoch
+        self._steady_members: dict[tuple[str, int, int], set[str]] = {}
+        self._appended: set[tuple[str | None, int, int, int]] = set()  # (broker, partition, offset, epoch)
+
+    @sees(BecameLeader)
+    def _on_leader(self, emitted: Emitted[BecameLeader]) -> None:
+        self._leaders[emitted.event.partition, emitted.event.epoch] = emitted.node
+
+    @sees(IsrAdopted)
+    def _on_adopted(self, emitted: Emitted[IsrAdopted]) -> None:
+        event = emitted.event
+        key = emitted.node, event.partition, event.epoch
+        self._epochs[emitted.node, event.partition] = event.epoch
+        self._steady_members.setdefault(key, set(event.isr)).intersection_update(event.isr)
+
+    @sees(Produced, Replicated)
+    def _on_append(self, emitted: Emitted[Produced | Replicated]) -> None:
+        event = emitted.event
+        self._appended.add((emitted.node, event.partition, event.offset, event.epoch))
+        epoch = self._epochs.get((emitted.node, event.partition), 0)
+        leader = self._leaders.get((event.partition, epoch))
+        if (leader, event.partition, event.offset, event.epoch) not in self._appended:
+            detail = f"{node_and_time(emitted)} appends offset {event.offset} of partition {event.partition}"
+            self.report_violation(emitted, f"{detail}, which the leader of its epoch {epoch} lacks", variant="follower")
+
+    @sees(HighWatermark)
+    def _on_commit(self, emitted: Emitted[HighWatermark]) -> None:
+        partition, epoch = emitted.event.partition, emitted.event.epoch
+        if self._leaders.get((partition, epoch)) != emitted.node:
+            return
+        for member in sorted(self._steady_members.get((emitted.node, partition, epoch), ())):
+            if (member, partition, epoch) not in self._steady_members:
+                detail = f"{node_and_time(emitted)} commits partition {partition} in epoch {epoch}"
+                self.report_violation(emitted, f"{detail}, which {member} has not entered", variant="leader")
 
 
 class SequenceOnce(Invariant):

@@ -15,7 +15,8 @@ class ReadyIffFound(DocumentCheck):
 
     A replica of the index is allowed to lag by `staleness` ns. It can then miss a document, or use an older version of
     the embedding model. Faults can extend that lag, so a stale result is a violation only after all faults have healed.
-    Two results are always violations: a hit that is not READY yet, and a score that matches no version.
+    Two results are always violations: a hit that is not READY yet, and a score that matches no version. A replica never
+    returns to an older attempt of a document.
     """
 
     name = "ready-iff-found"
@@ -33,6 +34,13 @@ class ReadyIffFound(DocumentCheck):
     def _on_ready(self, emitted: Emitted[e.Ready]) -> None:
         tenant = self._database.documents[emitted.event.doc].accepted.tenant
         self._ready_by_tenant.setdefault(tenant, {})[emitted.event.doc] = None
+
+    @sees(e.IndexEntryReplaced)
+    def _on_replaced(self, emitted: Emitted[e.IndexEntryReplaced]) -> None:
+        event = emitted.event
+        if event.current < event.previous:
+            detail = f"{node_and_time(emitted)} goes back from attempt {event.previous} of document {event.doc}"
+            self.report_violation(emitted, f"{detail} to attempt {event.current}", variant="went-back")
 
     def _allowed_versions(self, doc: int, now: int) -> list[int]:
         """Return the document's current embedding version, and any that it had in the last `staleness` ns."""

@@ -8,7 +8,14 @@ from contextlib import suppress
 from struct import Struct
 from zlib import crc32
 
-from models.smartsearch.events import DuplicateAnswered, LogsKept, LogStartAdvanced, Recovered
+from models.smartsearch.events import (
+    DuplicateAnswered,
+    IsrProposed,
+    LogsKept,
+    LogStartAdvanced,
+    PositionsServed,
+    Recovered,
+)
 from models.smartsearch.log import messages as m
 from models.smartsearch.log.insync import InSyncReplicas
 from models.smartsearch.log.replica import Replica
@@ -150,6 +157,7 @@ class Broker(Server):
         state, in_sync = replica.state, replica.in_sync
         if state is not None and in_sync is not None and in_sync.proposed_isr is None:
             in_sync.proposed_isr = isr
+            self.emit(IsrProposed(replica.partition, state.version, isr), at_once=True)
             replica.advance_high_watermark()
             self.spawn(self._alter_isr(replica, state, in_sync, isr))
 
@@ -305,6 +313,9 @@ class Broker(Server):
         reply = self.coordinator.positions(request)
         if reply is None:
             self.refuse(caller, m.NOT_COORDINATOR)
+        else:
+            offsets = tuple((position.partition, position.offset) for position in reply.offsets)
+            self.emit(PositionsServed(request.group, self.replicas[self.layout.offsets_partition].epoch, offsets))
         return reply
 
     # Events and checkpoints

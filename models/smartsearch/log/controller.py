@@ -3,7 +3,7 @@
 The controller can crash, but is not Byzantine. Each decision is durable before any message reveals it.
 """
 
-from models.smartsearch.events import IsrChanged, IsrLoaded, UncleanElection
+from models.smartsearch.events import ControllerStarted, IsrChanged, IsrLoaded, UncleanElection
 from models.smartsearch.log import messages as m
 from models.smartsearch.server import Server
 from sim import Caller, Message, on
@@ -41,9 +41,15 @@ class Controller(Server):
         for state in saved.partitions:  # a killed process may have stored a change without emitting it
             # `eligible` replicas are outside the ISR, but are safe to elect.
             self.emit(IsrLoaded(state.partition, state.epoch, state.leader, state.isr, state.eligible))
+        self._emit_started()
         self.elect_at_startup()
         self._timer = self.timer(self.check_brokers)
         self._timer.reset(self.settings.broker_heartbeat)
+
+    def _emit_started(self) -> None:
+        versions = tuple((state.partition, state.version) for state in self._partitions.values())
+        producers = tuple((producer.id, producer.epoch) for producer in self._producers.values())
+        self.emit(ControllerStarted(versions, tuple(self._broker_epochs.items()), producers))
 
     def elect_at_startup(self) -> None:
         """Elect leaders for offline partitions, which would otherwise wait until a broker joins or fails."""

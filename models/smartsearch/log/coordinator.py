@@ -98,7 +98,7 @@ class Coordinator:
     def _start_rebalance(self, group: Group, reason: str) -> None:
         group.state = PREPARING
         group.rebalance_start = self._broker.monotonic()
-        self._broker.emit(Rebalancing(group.name, reason))
+        self._broker.emit(Rebalancing(group.name, reason, self._leader_epoch))
 
     def leave(self, request: m.LeaveGroup) -> m.GroupAck | None:
         """Remove a member. Return None if this broker is not the coordinator."""

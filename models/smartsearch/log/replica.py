@@ -13,8 +13,10 @@ from models.smartsearch.events import (
     BecameLeader,
     FollowerEpochChanged,
     HighWatermark,
+    IsrAdopted,
     Produced,
     Replicated,
+    SegmentExpired,
     Truncated,
 )
 from models.smartsearch.log import messages as m
@@ -68,6 +70,7 @@ class Replica:
         if previous is not None and state.version <= previous.version:
             return
         self.state = state
+        self._broker.emit(IsrAdopted(self.partition, state.epoch, state.version, state.isr), at_once=True)
         if previous is None or state.epoch != previous.epoch:
             self._change_leader(state)
         elif self.in_sync is not None:
@@ -126,7 +129,7 @@ class Replica:
         self.producer_table.track(record)
         event = Produced(
             self.partition, record.offset, record.epoch, record.producer, record.producer_epoch, record.sequence,
-            record.key, record_digest(record),
+            record.key, record_digest(record), record.time,
         )  # fmt: skip
         self._broker.emit(event, at_once=True)
         self._broker.on_append(self.partition)
@@ -235,6 +238,7 @@ class Replica:
         oldest = self._broker.monotonic() - settings.retention_age if settings.retention_age else -1
         if self.log.apply_retention(self.high_watermark, oldest=oldest, bytes_max=settings.retention_bytes):
             self._broker.emit_log_start(self.partition, self.log.start)
+            self._broker.emit(SegmentExpired(self.partition, self.log.start, self._broker.monotonic()))
 
     # Following
 

@@ -4,12 +4,13 @@ Updates arrive at least once. Each carries an attempt number, which rises whenev
 document. An older attempt never replaces a newer one. The log offset is saved atomically with each update.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 import msgspec
 
 from models.patterns import Journal
 from models.patterns.journal import Files
+from models.smartsearch.ingestion.events import IndexEntryReplaced
 from models.smartsearch.ingestion.messages import SearchIndexUpdate
 from sim import Message
 
@@ -26,7 +27,8 @@ class Indexed(Message):
 class IndexReplica:
     """Supplies the data for searches. It holds published chunks only."""
 
-    def __init__(self, disk: Files) -> None:
+    def __init__(self, disk: Files, emit: Callable[[IndexEntryReplaced], None] = lambda _: None) -> None:
+        self._emit = emit
         self._journal: Journal[Indexed] = Journal(disk, "index", Indexed)
         self._updates: dict[int, SearchIndexUpdate] = {}
         self.next_offset = 0
@@ -55,6 +57,8 @@ class IndexReplica:
         current = self._updates.get(record.update.doc)
         if current is None or record.update.attempt > current.attempt:
             self._updates[record.update.doc] = record.update
+            if current is not None:
+                self._emit(IndexEntryReplaced(current.doc, current.attempt, record.update.attempt))
 
     def published_documents(self) -> Iterable[int]:
         return self._updates

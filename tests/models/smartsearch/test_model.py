@@ -16,7 +16,7 @@ from tests.campaign import size
 
 ROOT = Path(__file__).parents[3]
 SCENARIOS = ROOT / "scenarios/smartsearch"
-GOLDEN = "50469545c88de7a4ef0f4536819d281f"
+GOLDEN = "4ecf0c0c147ac7fcf18ce90b5120dc78"
 
 
 @pytest.mark.parametrize(
