@@ -1,17 +1,18 @@
 """ResumeSnap's workload client: a web page. It requests a tailored resume, edits the resume or deletes user data."""
 
+from contextlib import suppress
 from itertools import count
 
-from models.resumesnap.events import DeletionRequested
+from models.resumesnap.events import DeletionConfirmed, DeletionRequested, SubmissionConfirmed
 from models.resumesnap.gateway_client import GatewayClient
-from models.resumesnap.messages import RUNNING, DeleteUserData, EditResume, GetStatus, SubmitRequest
-from sim import MS, Actor, Script, Step, Timeout
+from models.resumesnap.messages import RUNNING, Ack, DeleteUserData, EditResume, GetStatus, SubmitRequest
+from sim import MS, Actor, Refused, Script, Step, Timeout
 
-ARGUMENT_COUNTS = {"submit": 0, "voice": 0, "double": 0, "edit": 0, "delete": 0}
+ARGUMENT_COUNTS = {"submit": 0, "voice": 0, "double": 0, "edit": 0, "delete": 0, "reuse": 0}
 """The workload's operations, each with its number of arguments.
 
 `voice` submits a request with a voice recording. With `double`, the page and the browser extension submit the same
-request.
+request. `reuse` submits a random request under an id that all clients use, and does not wait for its result.
 """
 JOBS = ("engineer", "designer", "writer")
 USERS = 3
@@ -45,6 +46,9 @@ class ResumeClient(Actor):
             self.emit(DeletionRequested(self._user))
             # Use the time as an increasing serial number, so that the gateway can recognise a duplicate.
             await self._gateway_client.send_until_answered(DeleteUserData(self._user, serial=self.monotonic()))
+            self.emit(DeletionConfirmed(self._user))
+        elif step.verb == "reuse":
+            await self._reuse_request_id()
         else:
             await self._submit(step, serial)
 
@@ -54,6 +58,19 @@ class ResumeClient(Actor):
         except Timeout:
             return
         self._resume_version += 1
+
+    async def _reuse_request_id(self) -> None:
+        draw = self._job_random.choice
+        submit = SubmitRequest(self._user, "shared", draw((1, 2)), draw(JOBS[:2]), draw(("", f"{self._user}-0")))
+        with suppress(Refused, Timeout):
+            await self._send(submit, self.monotonic() + self._script.timeout_ns)
+
+    async def _send(self, submit: SubmitRequest, deadline: int) -> Ack:
+        ack = await self._gateway_client.call_with_retries(submit, deadline)
+        self.emit(
+            SubmissionConfirmed(ack.id, submit.user, submit.request, submit.version, submit.job, submit.recording)
+        )
+        return ack
 
     async def _submit(self, step: Step, serial: int) -> None:
         recording = f"{self._user}-{serial % 3}" if step.verb == "voice" else ""
@@ -68,7 +85,7 @@ class ResumeClient(Actor):
         if step.verb == "double":
             self.send(self._extension, submit)
         with self.operation("request", key=submit.request, arg=step.verb) as operation:
-            ack = await self._gateway_client.call_with_retries(submit, deadline)
+            ack = await self._send(submit, deadline)
             poll = GetStatus(ack.id)
             while (status := await self._gateway_client.call_with_retries(poll, deadline)).state == RUNNING:
                 await self.sleep(100 * MS)

@@ -56,6 +56,38 @@ class DeletionRequested(Event):
     user: str
 
 
+class DeletionConfirmed(Event):
+    """The gateway has acknowledged a client's request to delete a user's data."""
+
+    user: str
+
+
+class SubmissionConfirmed(Event):
+    """The gateway has acknowledged a client's submission as the request `id`."""
+
+    id: str
+    user: str
+    request: str
+    version: int  # of the resume
+    job: str
+    recording: str
+
+
+class QuotaRefused(Event):
+    """The gateway refused a submission for lack of quota."""
+
+    user: str
+
+
+class StatusServed(Event):
+    """The gateway told a client the state and the result of a request."""
+
+    id: str
+    state: str
+    result: bytes
+    providers: tuple[str, ...]
+
+
 class UserChanged(Event, tag="Forgotten"):
     """A user edited the resume or deleted all data. From now on only data of `epoch` may be served."""
 
@@ -113,6 +145,21 @@ class ServiceCalled(Event, tag="Called"):
     # The worker's clocks. None means that they show the true time.
     wall_ns: int | None = None
     monotonic_ns: int | None = None
+
+
+class CallEnded(Event):
+    """An attempt to call a service ended, at `monotonic_ns` on the worker's clock. It may have had a healthy reply."""
+
+    service: str
+    healthy: bool
+    monotonic_ns: int
+
+
+class CallRejected(Event):
+    """A circuit breaker blocked a call, at `monotonic_ns` on the worker's clock."""
+
+    service: str
+    monotonic_ns: int
 
 
 class Throttled(Event):

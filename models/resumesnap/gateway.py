@@ -10,7 +10,16 @@ from collections.abc import Iterable
 
 from models.agentflow import Start, pack, unpack
 from models.patterns import Delivered, Journal, Letter, Outbox, RetryPolicy, relay
-from models.resumesnap.events import QuotaDebited, QuotaHeld, QuotaReleased, RequestAccepted, RequestEnded, UserChanged
+from models.resumesnap.events import (
+    QuotaDebited,
+    QuotaHeld,
+    QuotaRefused,
+    QuotaReleased,
+    RequestAccepted,
+    RequestEnded,
+    StatusServed,
+    UserChanged,
+)
 from models.resumesnap.messages import (
     ALREADY_ENDED,
     CONFLICT,
@@ -99,6 +108,7 @@ class Gateway(Actor):
             return Ack(id_)
         if not self.has_quota(message.user):
             self.refuse(caller, NO_QUOTA)
+            self.emit(QuotaRefused(message.user))
             return None
         return self.accept(caller, message, id_)
 
@@ -109,6 +119,7 @@ class Gateway(Actor):
         if status is None or not self.is_user_data_kept(self._requests[message.id]):
             self.refuse(caller, NOT_FOUND)
             return None
+        self.emit(StatusServed(message.id, status.state, status.result, status.providers))
         return status
 
     @on(EditResume)

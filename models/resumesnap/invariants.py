@@ -3,6 +3,8 @@
 from collections.abc import Callable, Mapping
 
 from models.agentflow import ENGINE_CHECKS
+from models.resumesnap.answer_checks import AnswersTrue, DeletionKept
+from models.resumesnap.breaker_check import BreakerJustified
 from models.resumesnap.deadline_check import DeadlineKept
 from models.resumesnap.events import (
     CacheHit,
@@ -17,6 +19,7 @@ from models.resumesnap.events import (
     Transcribed,
     UserChanged,
 )
+from models.resumesnap.failure_check import FailureJustified
 from models.resumesnap.load_checks import BreakerLegal, LoadBound, Recovers
 from models.resumesnap.messages import (
     DONE,
@@ -267,6 +270,10 @@ CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "deadline-kept": lambda system: DeadlineKept(system.parameters.grace, system.parameters),
     "load-bound": lambda system: LoadBound(system.parameters.grace),
     "breaker-legal": lambda _: BreakerLegal(),
+    "breaker-justified": lambda _: BreakerJustified(),
+    "answers-true": lambda system: AnswersTrue(system.parameters.quota),
+    "deletion-kept": lambda _: DeletionKept(),
+    "failure-justified": lambda system: FailureJustified(system.parameters),
     "recovers": lambda system: Recovers(system.parameters.deadline),
     **ENGINE_CHECKS,  # the checks of the workflow engine that runs the pipeline
     "one-outcome": lambda system: OneOutcome(system.parameters.grace, system.parameters),

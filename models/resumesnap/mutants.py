@@ -4,7 +4,7 @@ Each class overrides one method of a component. `replaces` names that component,
 detect the bug, and `scenario` provokes the bug.
 """
 
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable
 
 from typing_extensions import override
 
@@ -227,7 +227,11 @@ class HedgeTwoKeys(ServiceClient):
 
 
 @MUTANTS.add(
-    "breaker-stuck", replaces="breaker", breaks="recovers liveness", source="a common mistake", scenario="retry-storm"
+    "breaker-stuck",
+    replaces="breaker",
+    breaks="recovers liveness breaker-justified",
+    source="a common mistake",
+    scenario="retry-storm",
 )
 class BreakerStuck(Breaker):
     """Stays half-open for ever after a lost probe."""
@@ -239,9 +243,24 @@ class BreakerStuck(Breaker):
 
 
 @MUTANTS.add(
+    "probe-lost-in-cache",
+    replaces="service_client",
+    breaks="breaker-justified recovers",
+    source="a common mistake",
+    scenario="paused-probe",
+)
+class ProbeLostInCache(ServiceClient):
+    """Tells the breaker nothing of a call that is cancelled while its reply is being cached."""
+
+    @override
+    async def pass_on(self, reply: ServiceReply, on_reply: Callable[[ServiceReply], Awaitable[None]]) -> None:
+        await on_reply(reply)
+
+
+@MUTANTS.add(
     "breaker-counts-refusals",
     replaces="breaker",
-    breaks="recovers liveness",
+    breaks="recovers liveness breaker-justified",
     source="a common mistake",
     scenario="retry-storm",
 )

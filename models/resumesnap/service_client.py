@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from models.agentflow import ActivityFailed
 from models.patterns import RetryBudget, RetryPolicy
 from models.resumesnap.breaker import CLOSED, Breaker
-from models.resumesnap.events import BreakerMoved, ServiceCalled, Throttled
+from models.resumesnap.events import BreakerMoved, CallEnded, CallRejected, ServiceCalled, Throttled
 from models.resumesnap.hedging import HedgePolicy
 from models.resumesnap.messages import ServiceReply, ServiceRequest
 from models.resumesnap.provider import TOO_MANY_REQUESTS
@@ -58,12 +58,14 @@ class ServiceClient:
             self._admit(remaining, failed_attempts)
             backoff = RETRIES.drawn(failed_attempts + 1, self._worker.random)  # the backoff, with random jitter
             replied = False
+            healthy = False
             try:
                 reply = await self._attempt(query, min(MAX_TIMEOUT, remaining), failed_attempts, end)
                 replied = True
-                await on_reply(reply)
+                await self.pass_on(reply, on_reply)
                 if self.is_healthy(reply):
                     self._breaker.record_success()
+                    healthy = True
                     return reply
                 self._breaker.record_failure(self._worker.monotonic())
             except Refused as refused:
@@ -74,10 +76,21 @@ class ServiceClient:
             finally:
                 if not replied:  # the call timed out or was cancelled
                     self._breaker.record_timeout(self._worker.monotonic())
+                self._worker.emit(CallEnded(self._service, healthy, self._worker.monotonic()))
             failed_attempts += 1
             await self._worker.sleep(backoff)
 
     # Rules that mutants (planted bugs) override
+
+    async def pass_on(self, reply: ServiceReply, on_reply: Callable[[ServiceReply], Awaitable[None]]) -> None:
+        """Count the call as timed out if it is cancelled meanwhile. A half-open breaker would wait for it for ever."""
+        is_done = False
+        try:
+            await on_reply(reply)
+            is_done = True
+        finally:
+            if not is_done:
+                self._breaker.record_timeout(self._worker.monotonic())
 
     def effective_deadline(self, deadline: int) -> int:
         return deadline
@@ -112,6 +125,7 @@ class ServiceClient:
             raise ActivityFailed("unavailable", clean=False)
         if not self._breaker.try_admit(now):
             self._breaker.record_rejection(now)
+            self._worker.emit(CallRejected(self._service, now))
             raise ActivityFailed("breaker open", clean=False)
 
     def _handle_refusal(self, query: ServiceRequest, reason: str, backoff: int) -> int:

@@ -30,7 +30,7 @@ nemesis:
     duration: [6s, 6s, 6s, 30s]
     settle: [26s]  # left out of the short runs, where it does not fit
     network.duplicate: [0%, 10%]
-    workload.0.mix: [{submit: 4, voice: 3, double: 2, edit: 2, delete: 1}, {submit: 3, voice: 2, double: 1, edit: 4, delete: 3}]
+    workload.0.mix: [{submit: 4, voice: 3, double: 2, edit: 2, delete: 1}, {submit: 3, voice: 2, double: 1, edit: 4, delete: 3}, {submit: 3, voice: 2, reuse: 5}]
     faults:
       - []
       - [{every: 1s, for: 5ms..200ms, crash: {nodes: "role:gateway"}}]

@@ -25,7 +25,7 @@ LONG = {
     """,
     "resumesnap": """
         analyzer-cold-start cache-lost calm delete-user fail-over gateway-crash model-rollout
-        outliner-429 quota-edge retry-storm short-deadline slow-tail speech-cut swarm
+        outliner-429 paused-probe quota-edge retry-storm short-deadline slow-tail speech-cut swarm
     """,
     "rfid_moe": """
         all-lost calm claims-and-crashes crash-in-move cut-dispatcher dead-while-leaving drift

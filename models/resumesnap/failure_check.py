@@ -1,0 +1,65 @@
+"""Checks that ResumeSnap's gateway gives each accepted request its chance: a workflow, and its whole time limit."""
+
+from models.agentflow import Recorded, Started, StepScheduled, unpack
+from models.resumesnap.deadline_check import faults_on_node
+from models.resumesnap.events import RequestAccepted, RequestEnded
+from models.resumesnap.messages import FAILED, ReportResult
+from models.resumesnap.settings import Settings
+from sim import SECOND, Emitted, RunRecord, format_ns
+from sim.invariants import Invariant, node_and_time, sees
+
+START_WITHIN = 10 * SECOND
+"""How long a workflow may take to start once all faults are healed."""
+
+
+class FailureJustified(Invariant):
+    """A request fails only if its workflow reports a failure, its user's data is deleted, or its time is up.
+
+    A clock fault of the gateway excuses an early end. Every accepted request gets a workflow.
+    """
+
+    name = "failure-justified"
+    claim = "every request got its workflow and its time"
+    events_under_test = (RequestAccepted,)
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._accepted: dict[str, Emitted[RequestAccepted]] = {}
+        self._started: set[str] = set()
+        self._reports: dict[str, str] = {}  # request id -> the state that its workflow reports
+        self._timed_out: dict[str, Emitted[RequestEnded]] = {}
+
+    @sees(RequestAccepted)
+    def on_accepted(self, emitted: Emitted[RequestAccepted]) -> None:
+        self._accepted.setdefault(emitted.event.id, emitted)
+
+    @sees(Recorded)
+    def on_recorded(self, emitted: Emitted[Recorded]) -> None:
+        event = emitted.event.event
+        if isinstance(event, Started):
+            self._started.add(emitted.event.run)
+        elif isinstance(event, StepScheduled) and event.name == "finish":
+            self._reports[emitted.event.run] = unpack(event.input, ReportResult).state
+
+    @sees(RequestEnded)
+    def on_ended(self, emitted: Emitted[RequestEnded]) -> None:
+        event = emitted.event
+        is_deleted = event.epoch != self._accepted[event.id].event.epoch
+        if event.state == FAILED and not is_deleted and self._reports.get(event.id) != FAILED:
+            self._timed_out.setdefault(event.id, emitted)
+
+    def at_end(self, record: RunRecord) -> None:
+        called_ns = {op.key: op.call_ns for op in record.history}
+        for id_, ended in self._timed_out.items():
+            accepted = self._accepted[id_]
+            # The acceptance is emitted after a sync or a restart, so only the client's call is surely earlier.
+            due = called_ns.get(accepted.event.request, 0) + self._settings.time_limit(accepted.event.recording)
+            if ended.t_ns < due - self._settings.grace and not faults_on_node(record, ended.node, "clock"):
+                sentence = f"{node_and_time(ended)} failed request {id_} without a cause"
+                early = f"{format_ns(due - ended.t_ns)} before its time was up"
+                self.report_violation(ended, f"{sentence}, {early}", accepted, variant="early-end")
+        for id_, accepted in self._accepted.items():
+            due = max(accepted.t_ns, record.settle_ns) + START_WITHIN
+            if id_ not in self._started and due < record.end_ns and not record.down:
+                sentence = f"request {id_} ({node_and_time(accepted)}) had no workflow at {format_ns(due)}"
+                self.report_violation(due, sentence, accepted, variant="never-started")
