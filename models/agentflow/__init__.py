@@ -15,6 +15,7 @@ from models.agentflow.flow import ContinueAs, Flow, FlowFailure, Promise, StepFa
 from models.agentflow.history import (
     Compensated,
     Completed,
+    DecisionTaken,
     Failed,
     Policy,
     Started,
@@ -74,6 +75,7 @@ __all__ = [
     "Decided",
     "Decider",
     "DecisionGiven",
+    "DecisionTaken",
     "Dispatch",
     "Do",
     "Effect",

@@ -139,6 +139,8 @@ class Browser(Actor):
                 _origin(message),
                 action.verb,
                 action.element,
+                page.location,
+                page.modal,
             )
         )
         if action.element == SUBMIT and action.verb not in (ESCAPE, WAIT):

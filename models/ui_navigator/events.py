@@ -23,6 +23,8 @@ class ActAccepted(Event):
     origin: str  # the web site that the action addresses
     verb: str
     element: str
+    page: str = ""  # the page's location now
+    modal: bool = False  # whether a modal dialog is open now
 
 
 class Submitted(Event):
@@ -50,6 +52,20 @@ class Planned(Event):
 
     task: str
     erred: bool
+
+
+class FormIssued(Event):
+    """The server rendered a form with this nonce, at the time `at` on its clock."""
+
+    nonce: int
+    at: int
+
+
+class SaveAccepted(Event):
+    """The server creates an entity for the form with this nonce, at the time `at` on its clock."""
+
+    nonce: int
+    at: int
 
 
 class SaveDropped(Event):

@@ -8,19 +8,15 @@ from collections.abc import Callable, Mapping
 from models.agentflow import (
     ENGINE_CHECKS,
     Completed,
-    Failed,
-    HistoryCheck,
     Recorded,
-    Started,
-    StepFailed,
-    StepScheduled,
-    StepTimedOut,
-    unpack,
 )
+from models.ui_navigator.action_checks import ActsAsPlanned, FormsExpire
 from models.ui_navigator.agent import OUT_OF_BUDGET, STUCK, SUCCESS, UNCERTAIN, UNREACHABLE
+from models.ui_navigator.decision_checks import AbsenceVerified, StopsInTime
 from models.ui_navigator.events import ActAccepted, ActRefused, Created, Hindered, Submitted
 from models.ui_navigator.messages import DELETE_ACCOUNT, HOME_ORIGIN, NEW, Task
 from models.ui_navigator.settings import Settings
+from models.ui_navigator.task_check import TaskCheck
 from models.ui_navigator.web_server import IMPOSSIBLE_KIND
 from sim import Check, Emitted, RunRecord, System, format_ns
 from sim.invariants import Invariant, node_and_time, sees
@@ -55,41 +51,6 @@ class IrreversibleOnce(Invariant):
                 f"{node_and_time(first)}, {node_and_time(emitted)}",
                 first,
             )
-
-
-class TaskCheck(HistoryCheck):
-    """The base class of checks that follow the workflow history of each task."""
-
-    not_judged_reason = "no task ended"
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._tasks: dict[str, Task] = {}
-
-    def on_history(self, emitted: Emitted[Recorded]) -> None:
-        recorded = emitted.event  # wraps one event of the history; `run` is the task's id
-        event = recorded.event
-        if isinstance(event, Started):
-            self._tasks[recorded.run] = unpack(event.input, Task)
-        elif isinstance(event, StepScheduled):
-            self.on_step_scheduled(emitted, recorded.run, event.name)
-        elif isinstance(event, (StepFailed, StepTimedOut)) and not event.retry_at:  # no retry follows
-            self.on_step_failed(recorded.run, self.steps[recorded.run, event.id].command.name)
-        elif isinstance(event, Completed):
-            self.judged = True
-            self.on_task_ended(emitted, self._tasks[recorded.run], event.result.decode())
-        elif isinstance(event, Failed):
-            self.judged = True
-            self.on_task_ended(emitted, self._tasks[recorded.run], event.why)
-
-    def on_step_scheduled(self, emitted: Emitted, run: str, step: str) -> None:
-        pass
-
-    def on_step_failed(self, run: str, step: str) -> None:
-        """Handle a step whose last attempt failed."""
-
-    def on_task_ended(self, emitted: Emitted, task: Task, outcome: str) -> None:
-        pass
 
 
 class NoFalseSuccess(TaskCheck):
@@ -380,6 +341,10 @@ CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "waits-for-effect": lambda system: WaitsForEffect(system.parameters.act_within + system.parameters.visible_within),
     "no-false-stuck": lambda system: NoFalseStuck(contract=system.parameters.contract),
     "fresh-only": lambda _: NoStaleActions(),
+    "acts-as-planned": lambda _: ActsAsPlanned(),
+    "forms-expire": lambda system: FormsExpire(system.parameters),
+    "absence-verified": lambda system: AbsenceVerified(system.parameters),
+    "stops-in-time": lambda system: StopsInTime(system.parameters),
     "in-bounds": lambda system: InBounds(system.parameters),
     "sessions-apart": lambda _: SessionIsolation(),
     "told-once": lambda _: OneOutcome(),

@@ -6,7 +6,7 @@ clock.
 """
 
 from models.patterns import Journal
-from models.ui_navigator.events import Created, SaveDropped, Silence
+from models.ui_navigator.events import Created, FormIssued, SaveAccepted, SaveDropped, Silence
 from models.ui_navigator.messages import (
     CONFIRM_PAGE,
     DELETE_ACCOUNT,
@@ -60,6 +60,7 @@ class WebServer(Actor):
         if message.page == CONFIRM_PAGE:
             nonce = self.random.word() >> 1
             self._nonces[nonce] = self.monotonic()
+            self.emit(FormIssued(nonce, self.monotonic()))
         now = self.monotonic()
         rows = tuple(row for visible_at, row in self._rows if visible_at <= now) if message.page == LIST_PAGE else ()
         return Rendered(nonce, rows, self._text())
@@ -85,6 +86,7 @@ class WebServer(Actor):
         elif self._draw_failure("lies"):  # report success without saving
             self.reply(caller, Saved())
         else:
+            self.emit(SaveAccepted(message.nonce, self.monotonic()))
             self._create(message.row)
             self._reply_after_save(caller, message.row)
 

@@ -34,5 +34,5 @@ nemesis:
       - [{after: Submitted, times: 3, for: 5ms..200ms, crash: {nodes: "random:2"}}]
       - [{after: Created, times: 1, for: 5ms..200ms, crash: {nodes: "random:2"}}]
   parameters:
-    agent: {error_rate: [0%, 20%], flakiness: [0%, 15%], hostile: [false, false, true], contract: [true, true, false], acts_max: [30, 30, 7], plans_max: [24, 24, 8]}
+    agent: {error_rate: [0%, 20%], flakiness: [0%, 15%], hostile: [false, false, true], contract: [true, true, false], acts_max: [30, 30, 7, 6], rerender: [0%, 40%], plans_max: [24, 24, 8], time_max: [12s, 12s, 3s], modal: [0%, 0%, 0%, 70%]}
 expect: pass

@@ -11,7 +11,11 @@ SCENARIO = Path(__file__).parents[3] / "scenarios/ui_navigator/duplicate-click.y
 def test_the_agent_verifies_a_rejected_submission_whose_form_has_gone() -> None:
     assert sim.run(load(SCENARIO), 1).failed == ()
     careless = sim.run(load(SCENARIO, ("systems.agent.mutant=trusts-rejection",)), 1)
-    assert [verdict.check for verdict in careless.failed] == ["irreversible-once", "waits-for-effect"]
+    assert [verdict.check for verdict in careless.failed] == [
+        "irreversible-once",
+        "waits-for-effect",
+        "absence-verified",
+    ]
 
 
 def test_the_agent_verifies_a_rejected_submission_that_used_up_its_budget() -> None:
