@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
-from models.gandom import events
+from models.gandom import events, request_events
 from models.gandom.admin import Admin
 from models.gandom.aliases import ALIASES
 from models.gandom.clients.client import ARGUMENT_COUNTS, BakeryClient
@@ -81,7 +81,7 @@ MODEL = Model(
         "admin": _of_kind(Admin),
         "scanner": _of_kind(Scanner),
     },
-    events=[events],
+    events=[events, request_events],
     aliases=ALIASES,  # former names that scenarios may still use
     mutants=MUTANTS,
 )

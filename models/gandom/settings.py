@@ -63,6 +63,8 @@ class Settings(Parameters):
     """The delay before a webhook is sent."""
     webhook_cap: Duration = 1 * HOUR
     """The longest backoff between attempts of a webhook. The provider retries for three days."""
+    bad_cards: Probability = 0
+    """The probability that a customer uses a card that is declined, in addition to the usual share of such cards."""
     double_click: Probability = 10 * PERCENT
     """The probability that a person submits a request twice."""
     double_scan: Probability = 10 * PERCENT

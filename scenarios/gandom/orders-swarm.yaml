@@ -27,6 +27,7 @@ nemesis:
   wide: true
   aimed: 60%
   choose:
+    workload.0.mix: [{order: 1, cancel: 3}, {order: 1, cancel: 3}, {order: 3, cancel: 1}]
     workload.0.clients: [1, 5, 5]
     faults:
       - [{at: 0s, link: {from: all, to: all, replay: 60%, age: {exponential: 4s}}}]
@@ -41,5 +42,6 @@ nemesis:
       expiry: [1s, 900s]
       process: [10ms..100ms, 50ms..4s, 2s..4s]
       slow: [100ms..1s, 2s..4s]
+      bad_cards: [0%, 60%]
       errors_500: [0%, 30%]
 expect: pass

@@ -25,9 +25,12 @@ nemesis:
   swarm: true
   aimed: 60%
   choose:
+    duration: [8m, 10m]
     faults:
       - [{at: 0s, for: 4m, link: {from: all, to: all, loss: 5%}}]
       - [{every: 100s, for: 30s..90s, link: {from: "role:provider", to: all, both: false, loss: 100%}}]
+      # This outlasts the five minutes for which a webhook's signature is valid.
+      - [{after: Charged, times: 1, for: 6m, link: {from: "role:provider", to: all, both: false, loss: 100%}}]
   parameters:
     bakery: {expiry: [30s, 900s], webhook_lost: [0%, 80%], stock: [escrow, central]}
 expect: pass

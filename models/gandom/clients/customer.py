@@ -41,18 +41,19 @@ class Customer:
         lines = [(step.key, quantity)]
         if not session.has_scripted_steps and session.random.below(4) == 0:
             lines.append((f"k{session.random.below(len(session.settings.prices))}", 1))
-        request = session.new_id()
+        request = session.new_number()
         # `operation` records the call in the history. A timeout or refusal ends the block and sets `outcome`.
         with session.client.operation("place", key=step.key, arg=(quantity, request)) as operation:
             place = Place(session.client.name, request, tuple(lines))
             placed = await session.submit_form(self._shop, place)  # Sometimes sends twice, as a double click does.
             operation.ok(placed.order)
             self._orders.append(placed.order)
-            card = session.scripted_argument(step, index=1) or session.random.weighted(CARD_WEIGHTS)
+            card = session.scripted_argument(step, index=1) or self._draw_card()
         if operation.outcome == "ok" and card != "none":
             await self._pay(step.key, self._orders[-1], card)
 
     async def _pay(self, sku: str, order: str, card: str) -> None:
+        """Pay, and try another card whenever one is declined."""
         session = self._session
         with session.client.operation("pay", key=sku, arg=(order, card)) as operation:
             view = await session.submit_form(self._shop, Pay(order, card))
@@ -62,9 +63,13 @@ class Customer:
             and await self._poll_payment(order) == "declined"
             and not session.has_scripted_steps
         ):
-            with session.client.operation("pay", key=sku, arg=(order, GOOD)) as operation:
-                operation.ok((await session.call_with_retries(self._shop, Pay(order, GOOD))).state)
-            await self._poll_payment(order)
+            await self._pay(sku, order, self._draw_card())
+
+    def _draw_card(self) -> str:
+        session = self._session
+        if session.random.chance(session.settings.bad_cards):
+            return session.random.choice((DECLINED, SLOW_DECLINED))
+        return session.random.weighted(CARD_WEIGHTS)
 
     async def _poll_payment(self, order: str) -> str:
         """Poll the order until its payment has succeeded or failed. Return ``declined`` or an empty string."""

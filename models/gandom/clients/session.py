@@ -5,6 +5,7 @@ from typing import Any, TypeVar
 
 from models.gandom.events import RequestAnswered, StockRefusalReceived
 from models.gandom.messages import BELOW_RESERVED, OUT_OF_STOCK, OWNER_UNREACHABLE, Edit, Place, Sell, Waste
+from models.gandom.request_events import StockRequested
 from models.gandom.settings import Settings
 from models.gandom.topology import Topology
 from sim import MS, Actor, Message, Refused, Request, Script, Step, Stream, Timeout
@@ -29,8 +30,12 @@ class Session:
         self._serial = 0
 
     def new_id(self) -> str:
+        return f"{self.client.name}.{self.new_number()}"
+
+    def new_number(self) -> str:
+        """Return an id that is unique for this client only."""
         self._serial += 1
-        return f"{self.client.name}.{self._serial}"
+        return str(self._serial)
 
     async def call_with_retries(self, to: str, request: Request[R]) -> R:
         """Retry until there is a reply. Raise Timeout if the outcome is unknown.
@@ -39,6 +44,10 @@ class Session:
         raises Timeout, because the shop might still forward a late duplicate. The exception is a new order (`Place`).
         The shop stores the refusal of a new order, so that refusal is final.
         """
+        if isinstance(request, Place):
+            self.client.emit(StockRequested(_id_of(request), request.lines))
+        elif isinstance(request, (Sell, Waste)):
+            self.client.emit(StockRequested(_id_of(request), ((request.sku, request.quantity),)))
         retrying = RetryingClient(self.client, [to], attempt_timeout=ATTEMPT_TIMEOUT)
         try:
             reply = await retrying.call(request, deadline=self.client.monotonic() + self._timeout_ns)
@@ -54,9 +63,9 @@ class Session:
         """Tell the checks the outcome of an order, sale, write-off or stock edit."""
         match request:
             case Place() | Sell() | Waste() | Edit():
-                self.client.emit(RequestAnswered(request.request_id, accepted=refusal is None))
+                self.client.emit(RequestAnswered(_id_of(request), accepted=refusal is None))
                 if refusal in (OUT_OF_STOCK, BELOW_RESERVED):
-                    self.client.emit(StockRefusalReceived(request.request_id))
+                    self.client.emit(StockRefusalReceived(_id_of(request)))
 
     async def submit_form(self, to: str, request: Request[R]) -> R:
         """Call with retries. Sometimes send the request twice, as a double click does."""
@@ -86,3 +95,8 @@ class Session:
             return None
         arguments: Sequence[Any] = step.arg if isinstance(step.arg, tuple) else (step.arg,)
         return str(arguments[index])
+
+
+def _id_of(request: Place | Sell | Waste | Edit) -> str:
+    """Customers number their own requests, so the id of an order's request includes the customer."""
+    return f"{request.customer}/{request.request_id}" if isinstance(request, Place) else request.request_id

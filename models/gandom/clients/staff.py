@@ -3,6 +3,7 @@
 from models.gandom.clients.session import Session
 from models.gandom.domain.order import ACCEPTED, PAID, READY, REFUNDING
 from models.gandom.messages import AdvanceOrder, Edit, GetStock, ListOpenOrders, Sell, Waste
+from models.gandom.request_events import StockRequested
 from sim import MS, Refused, Step, Timeout
 
 SERVED_MAX = 6
@@ -58,6 +59,8 @@ class Staff:
         kind = "count" if is_physical_count else "edit"
         # The version vector tells the office which version of the stock the staff member read.
         edit = Edit(f"{kind}/{session.new_id()}", step.key, new_level, stock.vector, is_physical_count)
+        taken = 0 if is_physical_count else stock.on_hand - new_level  # A count needs no rights.
+        session.client.emit(StockRequested(edit.request_id, ((step.key, taken),)))
         with session.client.operation(kind, key=step.key, arg=new_level) as operation:
             operation.ok((await session.call_with_retries(session.topology.office, edit)).quantity)
 

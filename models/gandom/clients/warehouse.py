@@ -25,8 +25,10 @@ class Warehouse:
         # A scripted delivery is one labelled box. A random one can have several boxes, with or without labels.
         boxes = 1 if session.has_scripted_steps else session.random.between(1, BOXES_MAX)
         is_labelled = session.has_scripted_steps or session.random.below(3) > 0
-        if not is_labelled and not await self._enter_note(step, delivery, size * boxes):
-            return
+        if not is_labelled:
+            declared = max(1, size * boxes - session.random.below(2))  # Some suppliers send one item too many.
+            if not await self._enter_note(step, delivery, declared):
+                return
         for box in range(1, boxes + 1):
             label = f"L{box}" if is_labelled else ""
             session.client.emit(BoxArrived(delivery, label, step.key, size))

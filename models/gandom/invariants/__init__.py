@@ -9,13 +9,16 @@ from collections.abc import Callable, Mapping
 from models.gandom.invariants.accounts import Accounts
 from models.gandom.invariants.external import AnnouncedEach, ScanOnce
 from models.gandom.invariants.global_ledger import GlobalLedger
-from models.gandom.invariants.liveness import SYNC_ROUNDS_ALLOWED, Liveness, payment_timeout
+from models.gandom.invariants.liveness import EXTRA_TIME, SYNC_ROUNDS_ALLOWED, Liveness, payment_timeout
 from models.gandom.invariants.money import CentsConserved, ChargeOrder, OneCharge
 from models.gandom.invariants.orders import HoldsSettledOnce, LegalState, NoEarlyExpiry, OrderOnce
+from models.gandom.invariants.reasons import ClosingsJustified, RefusalsJustified
 from models.gandom.invariants.replies import RepliesMatchRecords
 from models.gandom.invariants.resale import NoResale
 from models.gandom.invariants.stock import Converged, MovementIdempotent, NoOversell, RightsSum
+from models.gandom.invariants.stock_progress import StockSettles
 from models.gandom.invariants.transactions import TransactionsComplete
+from models.gandom.invariants.webhooks import WebhooksOnce
 from models.gandom.settings import Settings
 from models.gandom.topology import assign_roles
 from sim import Check, System
@@ -25,6 +28,16 @@ def _announced_each(system: System[Settings]) -> Check:
     settings = system.parameters
     # The admins' browser tabs get two polling intervals of extra time to announce an order.
     return AnnouncedEach(assign_roles(system.servers, settings).admins, 2 * settings.feed_every)
+
+
+def _webhooks_once(system: System[Settings]) -> Check:
+    settings = system.parameters
+    return WebhooksOnce(2 * settings.webhook_cap + settings.webhook_delay[1] + EXTRA_TIME)
+
+
+def _stock_settles(system: System[Settings]) -> Check:
+    sites = assign_roles(system.servers, system.parameters).sites
+    return StockSettles(system.parameters, sites, system.shared(GlobalLedger))
 
 
 CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
@@ -47,4 +60,8 @@ CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "replies-match-records": lambda _: RepliesMatchRecords(),
     "liveness": lambda system: Liveness(system.parameters, system.shared(Accounts)),
     "transactions-complete": lambda _: TransactionsComplete(),
+    "webhooks-once": _webhooks_once,
+    "refusals-justified": lambda _: RefusalsJustified(),
+    "closings-justified": lambda system: ClosingsJustified(system.shared(GlobalLedger)),
+    "stock-settles": _stock_settles,
 }

@@ -3,7 +3,20 @@
 from itertools import product
 
 from models.gandom.domain.ledger import RECEIVE, Movement
-from models.gandom.events import BoxArrived, DeliveryNoteEntered, FeedAppended, FeedFollowed, FileSent, OrderAnnounced
+from models.gandom.domain.order import ABORTED_STATES, COLLECTED
+from models.gandom.events import (
+    BoxArrived,
+    DeliveryNoteEntered,
+    FeedAppended,
+    FeedBegun,
+    FeedFollowed,
+    FileSent,
+    OrderAnnounced,
+    OrderState,
+    ReviewRequested,
+    ScanQueued,
+    ScanUploaded,
+)
 from models.gandom.invariants.global_ledger import LEDGER_EVENTS, GlobalLedger
 from sim import SECOND, Emitted, RunRecord, format_ns
 from sim.invariants import Invariant, node_and_time, sees
@@ -29,6 +42,21 @@ class AnnouncedEach(Invariant):
         self._by_order: dict[tuple[str, int, str], Emitted[OrderAnnounced]] = {}
         self._first_announcements: dict[tuple[str, str], Emitted] = {}  # by (admin, order)
         self._start_cursors: dict[tuple[str, str], int] = {}  # (admin, site) -> the entry after which the tab began
+        self._closed_orders: set[str] = set()
+
+    @sees(OrderState)
+    def state_changed(self, emitted: Emitted[OrderState]) -> None:
+        if emitted.event.after in (*ABORTED_STATES, COLLECTED):
+            self._closed_orders.add(emitted.event.order)
+
+    @sees(FeedBegun)
+    def begun(self, emitted: Emitted[FeedBegun]) -> None:
+        """A new tab may skip only the orders that are closed."""
+        event = emitted.event
+        for entry in self._feeds.get(event.site, [])[: max(0, event.after)]:
+            if entry.event.order not in self._closed_orders:
+                sentence = f"{node_and_time(emitted)} lets {event.admin} skip the open order {entry.event.order}"
+                self.report_violation(emitted, sentence, entry, variant="open-order-skipped")
 
     @sees(FeedFollowed)
     def followed(self, emitted: Emitted[FeedFollowed]) -> None:
@@ -100,8 +128,8 @@ class AnnouncedEach(Invariant):
 class ScanOnce(Invariant):
     """The stock that the shops have booked matches the boxes and suppliers' files that arrived.
 
-    Unlabelled ("loose") boxes cannot be told apart. For those, the check only requires that the booked total does not
-    exceed the supplier's delivery note.
+    Unlabelled ("loose") boxes cannot be told apart. The shop books them up to the quantity on the supplier's delivery
+    note. Each invalid line of a file goes to review once.
     """
 
     name = "scan-once"
@@ -114,6 +142,45 @@ class ScanOnce(Invariant):
         self._declared_quantities: dict[tuple[str, str], int] = {}
         self._unlabelled: dict[tuple[str, str], int] = {}
         self._received: dict[str, int] = {}
+        self._unlabelled_scans: dict[tuple[str, int], ScanQueued] = {}  # those that are not uploaded yet
+        self._uploaded_scans: set[tuple[str, int]] = set()
+        self._uploaded: dict[tuple[str, str], int] = {}  # unlabelled items, by (delivery, SKU)
+        self._reviews: dict[str, Emitted] = {}
+
+    @sees(ScanQueued)
+    def scanned(self, emitted: Emitted[ScanQueued]) -> None:
+        scan = emitted.event
+        if not scan.label and (scan.device, scan.serial) not in self._uploaded_scans:
+            self._unlabelled_scans[scan.device, scan.serial] = scan
+
+    @sees(ScanUploaded)
+    def uploaded(self, emitted: Emitted[ScanUploaded]) -> None:
+        scan = self._unlabelled_scans.pop((emitted.event.device, emitted.event.serial), None)
+        if scan is None:
+            return
+        self._uploaded_scans.add((scan.device, scan.serial))
+        key = scan.delivery, scan.sku
+        self._uploaded[key] = self._uploaded.get(key, 0) + scan.quantity
+        due, booked = min(self._uploaded[key], self._declared_quantities.get(key, 0)), self._unlabelled.get(key, 0)
+        if booked < due:
+            sentence = f"{due} of {scan.sku} from {scan.delivery} are declared and scanned, but {booked} are booked"
+            self.report_violation(emitted, f"{sentence}: {node_and_time(emitted)}", variant="below-note")
+
+    @sees(ReviewRequested)
+    def review_requested(self, emitted: Emitted[ReviewRequested]) -> None:
+        """A restarted shop repeats all its events, so two records are two events of one incarnation."""
+        earlier, self._reviews[emitted.event.item] = self._reviews.get(emitted.event.item), emitted
+        if earlier is not None and earlier.incarnation == emitted.incarnation:
+            sentence = f"{emitted.event.item} went to review twice: {node_and_time(earlier)}, {node_and_time(emitted)}"
+            self.report_violation(emitted, sentence, earlier, variant="reviewed-twice")
+
+    def at_end(self, record: RunRecord) -> None:
+        for op in record.history:
+            if op.f == "load" and op.outcome == "ok" and isinstance(op.result, tuple):
+                reviews = sum(item.startswith(f"file/{op.arg}/") for item in self._reviews)
+                if reviews != op.result[1]:
+                    sentence = f"file {op.arg} has {op.result[1]} invalid lines, but {reviews} went to review"
+                    self.report_violation(op.ret_ns or record.end_ns, sentence, variant="not-reviewed")
 
     @sees(BoxArrived)
     def box_arrived(self, emitted: Emitted[BoxArrived]) -> None:

@@ -1,6 +1,6 @@
 """Rebuilds the stock ledgers of all bakery sites (storefronts and the office) from their events, for the checks."""
 
-from models.gandom.domain.ledger import DIGEST_MASK, TRANSFER, LedgerEntry, Movement, Vector
+from models.gandom.domain.ledger import DIGEST_MASK, TRANSFER, LedgerEntry, Movement, OrderStateEntry, Vector
 from models.gandom.events import OrderStateLogged, StockMoved
 from sim import Emitted
 
@@ -93,3 +93,12 @@ class GlobalLedger:
 
     def order_digest_at_version(self, vector: Vector) -> int:
         return sum(self._hashes[site][serial] for site, serial in vector if serial) & DIGEST_MASK
+
+    @property
+    def vector(self) -> Vector:
+        return tuple((site, len(entries)) for site, entries in self.entries.items())
+
+    def orders_at_version(self, vector: Vector) -> list[OrderStateEntry]:
+        """Return the latest state of each order."""
+        entries = (entry for site, serial in vector if serial for entry in self.entries[site][:serial])
+        return list({entry.order: entry for entry in entries if isinstance(entry, OrderStateEntry)}.values())

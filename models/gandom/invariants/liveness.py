@@ -5,8 +5,9 @@ the run. Other checks cover replication and the admins' notifications.
 """
 
 from models.gandom.domain.order import AWAITING, REFUNDING, UNPAID_STATES
-from models.gandom.events import ScanQueued, ScanUploaded
+from models.gandom.events import IntentState, ScanQueued, ScanUploaded
 from models.gandom.invariants.accounts import MONEY_EVENTS, Account, Accounts
+from models.gandom.messages import PROCESSING
 from models.gandom.settings import Settings
 from sim import SECOND, Emitted, RunRecord, format_ns
 from sim.invariants import LivenessCheck, node_and_time, sees
@@ -80,6 +81,13 @@ class Liveness(LivenessCheck):
         if account.intent_decided_ns is not None:  # The payment (intent) succeeded or was cancelled at the provider.
             since = max(account.intent_decided_ns, entered_at.get(AWAITING, 0))
             must_leave((AWAITING,), since, "its intent was decided", "payment-stuck")
+        for emitted in account.events:
+            intent = emitted.event
+            if isinstance(intent, IntentState) and account.intent_statuses[intent.intent] == PROCESSING:
+                due = max(emitted.t_ns, record.settle_ns) + self._settings.slow[1] + payment_timeout(self._settings)
+                if due <= record.end_ns and emitted.node not in record.down:
+                    sentence = f"{intent.intent} ({node_and_time(emitted)}) was still processing at {format_ns(due)}"
+                    self.report_violation(due, sentence, emitted, variant="intent-stuck")
         if AWAITING in entered_at and not account.intent_statuses:
             must_leave((AWAITING,), entered_at[AWAITING], "its payment began", "charge-stuck", EXTRA_TIME)
         if cancelled_at is not None:

@@ -1,7 +1,7 @@
 """Checks the bakery's orders: their uniqueness, their state machine, their expiry and the stock held for them."""
 
 from models.gandom.domain.ledger import HOLD, RELEASE, RESTOCK, SELL, Movement
-from models.gandom.domain.order import LEGAL_TRANSITIONS, PLACED
+from models.gandom.domain.order import EXPIRED, LEGAL_TRANSITIONS, PLACED
 from models.gandom.events import ExpiryClock, OrderPlaced, OrderState
 from models.gandom.invariants.accounts import MONEY_EVENTS, Account, Accounts
 from models.gandom.invariants.global_ledger import LEDGER_EVENTS, GlobalLedger
@@ -78,6 +78,18 @@ class NoEarlyExpiry(Invariant):
     def __init__(self, expiry: int) -> None:
         self._expiry = expiry
         self._placed: dict[tuple[str, int], int] = {}  # (order, incarnation of its site) -> monotonic time
+        self._overdue: set[str] = set()
+
+    @sees(OrderState)
+    def state_changed(self, emitted: Emitted[OrderState]) -> None:
+        order = emitted.event.order
+        if (
+            emitted.event.after == EXPIRED
+            and (order, emitted.incarnation) in self._placed
+            and order not in self._overdue
+        ):
+            sentence = f"{order} expired although it was not overdue: {node_and_time(emitted)}"
+            self.report_violation(emitted, sentence, variant="not-overdue")
 
     @sees(ExpiryClock)
     def clock_read(self, emitted: Emitted[ExpiryClock]) -> None:
@@ -86,7 +98,9 @@ class NoEarlyExpiry(Invariant):
         key = event.order, emitted.incarnation
         if not event.overdue:
             self._placed[key] = event.elapsed
-        elif key in self._placed and (age := event.elapsed - self._placed[key]) < self._expiry:
+            return
+        self._overdue.add(event.order)
+        if key in self._placed and (age := event.elapsed - self._placed[key]) < self._expiry:
             sentence = f"{event.order} expired after {format_ns(age)} instead of {format_ns(self._expiry)}"
             self.report_violation(emitted, f"{sentence}: {node_and_time(emitted)}")
 

@@ -16,6 +16,7 @@ from sim.invariants import Invariant, node_and_time, sees
 
 REFUND_WITHIN = 1 * SECOND
 """A payment can succeed after the customer has cancelled. A healthy shop begins the refund within this time."""
+_REQUESTED_STATES = {"collect": COLLECTED, "reject": REFUNDING}
 
 
 class RepliesMatchRecords(Invariant):
@@ -46,7 +47,7 @@ class RepliesMatchRecords(Invariant):
     @sees(OrderPlaced)
     def placed(self, emitted: Emitted[OrderPlaced]) -> None:
         self._state_history.setdefault(emitted.event.order, {PLACED: emitted})
-        self._record_outcome(self._booked, emitted.event.request, emitted)
+        self._record_outcome(self._booked, f"{emitted.event.customer}/{emitted.event.request}", emitted)
 
     @sees(StockMoved)
     def moved(self, emitted: Emitted[StockMoved]) -> None:
@@ -89,7 +90,7 @@ class RepliesMatchRecords(Invariant):
     @sees(StockRefusalReceived)
     def refused_for_stock(self, emitted: Emitted[StockRefusalReceived]) -> None:
         request = emitted.event.request
-        if self._stored_refusals.isdisjoint((request, f"{emitted.node}/{request}")):
+        if request not in self._stored_refusals:
             sentence = f"request {request} was refused ({node_and_time(emitted)}), but no shop had stored the refusal"
             self.report_violation(emitted, sentence, variant="refusal-not-stored")
 
@@ -109,6 +110,7 @@ class RepliesMatchRecords(Invariant):
         if not any(op.outcome in ("ok", "fail") for op in record.history):
             self.not_judged("no client got a reply")
         self._check_collections(record)
+        self._check_requested_states(record)
         for op in record.history:  # the clients' operations; `op.f` is the operation's name
             if self.violated or op.outcome != "ok" or op.f not in ("pay", "cancel", "collect", "serve", "reject"):
                 continue
@@ -123,6 +125,17 @@ class RepliesMatchRecords(Invariant):
                 sentence = f"the shop accepted {op.client}'s cancel of {order}, but its states were {', '.join(states)}"
                 *earlier, latest = states.values()
                 self.report_violation(latest, sentence, *earlier, variant="cancel-lost")
+
+    def _check_requested_states(self, record: RunRecord) -> None:
+        """A request for a state succeeds only with that state. Only an order that staff accepted refuses a cancel."""
+        for op in record.history:
+            requested = op.arg[1] if op.f == "serve" and isinstance(op.arg, tuple) else _REQUESTED_STATES.get(op.f)
+            if requested and op.outcome == "ok" and op.result != requested:
+                sentence = f"the shop accepted {op.client}'s {op.f} of {op.arg}, but the order was {op.result}"
+                self.report_violation(op.ret_ns or record.end_ns, sentence, variant="accepted-not-done")
+            if op.f == "cancel" and op.outcome == "fail" and ACCEPTED not in self._state_history.get(str(op.arg), {}):
+                sentence = f"the shop refused {op.client}'s cancel of {op.arg}, which staff never accepted"
+                self.report_violation(op.ret_ns or record.end_ns, sentence, variant="cancel-refused")
 
     def _check_collections(self, record: RunRecord) -> None:
         allowed = {op.arg for op in record.history if op.f == "collect" and op.outcome != "fail"}

@@ -9,6 +9,7 @@ import msgspec
 from typing_extensions import override
 
 from models.gandom.messages import Webhook
+from models.gandom.request_events import WebhookAcknowledged, WebhookQueued
 from models.gandom.settings import HOUR, Settings
 from models.patterns import Letter, Outbox, RetryPolicy
 from sim import SECOND, Actor, Refused, Request, Timeout
@@ -42,6 +43,7 @@ class WebhookSender:
             self.send(letter)
 
     def send(self, letter: Letter) -> None:
+        self._provider.emit(WebhookQueued(_decode(letter.body).id))
         self._provider.spawn(self._deliver(letter))
 
     async def _deliver(self, letter: Letter) -> None:
@@ -53,6 +55,7 @@ class WebhookSender:
         client = _SigningClient(provider, [letter.to], timeout, backoff, retry_refusals=True)
         with suppress(Timeout):
             await client.call(webhook, deadline=provider.monotonic() + RETRY_PERIOD)
+            provider.emit(WebhookAcknowledged(webhook.id))
         self.outbox.acknowledge(letter)
         if random.chance(settings.webhook_doubled):  # Deliberately send a duplicate.
             await provider.sleep(random.between(*settings.webhook_delay))

@@ -21,6 +21,7 @@ from models.gandom.domain.records import (
     WebhookProcessed,
 )
 from models.gandom.events import ExpiryClock, ScanUploaded, TotalsReported, TransactionCommitted
+from models.gandom.request_events import WebhookArrived
 from models.gandom.settings import Settings
 from models.gandom.site.base import SiteBase, Transaction
 from models.gandom.site.change_events import events_of_change
@@ -289,4 +290,5 @@ class Site(SiteBase):
 
     @on(m.Webhook)
     def webhook(self, caller: Caller, webhook: m.Webhook) -> None:
+        self.emit(WebhookArrived(webhook.id, webhook.signed_at, self.wall_time()))
         self.spawn(self.webhook_handler.receive(caller, webhook))

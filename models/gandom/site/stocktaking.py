@@ -8,6 +8,7 @@ from models.gandom.domain.ledger import ADJUST, OrderStateEntry
 from models.gandom.domain.order import ACCEPTED, CANCEL, PAID, READY, UNPAID_STATES, site_that_took
 from models.gandom.domain.records import Shortfall, StockEdit
 from models.gandom.messages import BELOW_RESERVED, STOCK_CHANGED, Edit, EditDone, GetStock, RevokeOrder, StockLevel
+from models.gandom.request_events import RevocationRequested
 from models.gandom.site.base import SiteBase, Transaction
 from models.gandom.site.escrow import Escrow
 from models.gandom.site.payment import Payments
@@ -122,6 +123,7 @@ class Stocktaking:
                 return
 
     def _ask_to_close(self, entry: OrderStateEntry) -> None:
+        self._site.emit(RevocationRequested(entry.order, self._site.ledger.vector))
         owner = site_that_took(entry.order)
         if owner == self._site.name:
             self.revoke_order(entry.order)

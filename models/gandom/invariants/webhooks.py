@@ -1,0 +1,70 @@
+"""Checks how the bakery's sites receive the payment provider's webhooks (Stripe, "Webhooks")."""
+
+from models.gandom.events import WebhookSeen
+from models.gandom.request_events import WebhookAcknowledged, WebhookArrived, WebhookQueued
+from sim import SECOND, Emitted, RunRecord, format_ns
+from sim.invariants import Invariant, node_and_time, sees
+
+TOLERANCE = 300 * SECOND
+"""The age at which Stripe's libraries refuse a signature, to prevent replays."""
+RETRIED_FOR = 3 * 24 * 3600 * SECOND
+
+
+class WebhooksOnce(Invariant):
+    """A site processes each webhook once, before it acknowledges it, and only under a signature that is recent.
+
+    After all faults are healed, every pending webhook is processed within `within_ns`.
+    """
+
+    name = "webhooks-once"
+    claim = "every webhook was processed once, under a recent signature, before its acknowledgement"
+    events_under_test = (WebhookQueued,)
+
+    def __init__(self, within_ns: int) -> None:
+        self._within_ns = within_ns
+        self._queued: dict[str, Emitted] = {}
+        self._signed_recently: set[str] = set()
+        self._last_stale_arrival: dict[str, Emitted] = {}
+        self._processed: dict[str, Emitted] = {}
+
+    @sees(WebhookQueued)
+    def queued(self, emitted: Emitted[WebhookQueued]) -> None:
+        self._queued.setdefault(emitted.event.event, emitted)
+
+    @sees(WebhookArrived)
+    def arrived(self, emitted: Emitted[WebhookArrived]) -> None:
+        arrival = emitted.event
+        if abs(arrival.now - arrival.signed_at) <= TOLERANCE:
+            self._signed_recently.add(arrival.event)
+        else:
+            self._last_stale_arrival[arrival.event] = emitted
+
+    @sees(WebhookSeen)
+    def processed(self, emitted: Emitted[WebhookSeen]) -> None:
+        """A restarted site repeats all its events, so two records are two events of one incarnation."""
+        webhook = emitted.event.event
+        earlier, self._processed[webhook] = self._processed.get(webhook), emitted
+        if earlier is not None and earlier.incarnation == emitted.incarnation:
+            sentence = f"webhook {webhook} was processed twice: {node_and_time(earlier)}, {node_and_time(emitted)}"
+            self.report_violation(emitted, sentence, earlier, variant="processed-twice")
+        if webhook not in self._signed_recently:
+            sentence = f"{node_and_time(emitted)} processed webhook {webhook}, whose signature was not recent"
+            self.report_violation(emitted, sentence, self._last_stale_arrival.get(webhook), variant="stale-signature")
+
+    @sees(WebhookAcknowledged)
+    def acknowledged(self, emitted: Emitted[WebhookAcknowledged]) -> None:
+        if emitted.event.event not in self._processed:
+            sentence = f"webhook {emitted.event.event} was acknowledged ({node_and_time(emitted)}) but not processed"
+            self.report_violation(emitted, sentence, variant="acknowledged-early")
+
+    def at_end(self, record: RunRecord) -> None:
+        had_clock_fault = any(fault.kind == "clock" for fault in record.faults)
+        for webhook, queued in self._queued.items():
+            due = max(queued.t_ns, record.settle_ns) + self._within_ns
+            if webhook in self._processed or record.down or due > min(record.end_ns, queued.t_ns + RETRIED_FOR):
+                continue
+            stale = self._last_stale_arrival.get(webhook)
+            # A clock that froze or drifted stays wrong, and then no signature looks recent.
+            if not (had_clock_fault and stale is not None and stale.t_ns >= record.settle_ns):
+                sentence = f"webhook {webhook} ({node_and_time(queued)}) was not processed by {format_ns(due)}"
+                self.report_violation(due, sentence, queued, stale, variant="never-processed")
