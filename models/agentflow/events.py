@@ -38,6 +38,25 @@ class Attempted(Event):
     undo: bool
 
 
+class HeartbeatTaken(Event):
+    """The store accepted a heartbeat of an attempt at time `at`. Recovery emits this event again."""
+
+    run: str
+    step: int
+    attempt: int
+    at: int
+    details: bytes
+
+
+class ProgressResumed(Event):
+    """An attempt at a step that sends heartbeats begins with these details of earlier attempts."""
+
+    run: str
+    step: int
+    attempt: int
+    details: bytes
+
+
 class LateResult(Event):
     """The store ignored the result of an attempt that had already ended."""
 
@@ -115,11 +134,20 @@ class CommandAnswered(Event):
     accepted: bool
 
 
+class ResultReceived(Event):
+    """A client received the result of a workflow that has ended."""
+
+    run: str
+    result: bytes
+
+
 ENGINE_EVENTS = (
     Recorded,
     ReadBack,
     Leased,
     Attempted,
+    HeartbeatTaken,
+    ProgressResumed,
     LateResult,
     ReplayDigest,
     SignalsTaken,

@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import TypeVar
 
 from models.agentflow.attempt import NO_ACTIVITY, ActivityFailed, Attempt
-from models.agentflow.events import Attempted
+from models.agentflow.events import Attempted, ProgressResumed
 from models.agentflow.messages import Heartbeat, Late, PollStep, StepDone, StepError, StepGiven
 from models.agentflow.program import Program
 from models.agentflow.settings import EngineSettings
@@ -65,6 +65,8 @@ class Worker(Actor):
         """Return the activity's result, or None if it timed out or the store rejected a heartbeat."""
         keys = self.key(given), self.undo_key(given)
         attempt = Attempt(self, given, *keys, self._settings.call_timeout, self._cache)
+        if given.policy.heartbeat:
+            self.emit(ProgressResumed(attempt.run, given.token.step, attempt.number, attempt.details))
         expiry = _expire_after(self, given.policy.start_to_close)
         first = await self.first_of(self.perform(given, attempt), self._send_heartbeats(given, attempt), expiry)
         return first.value

@@ -5,8 +5,8 @@ For each run it records two operations: `start`, and `end` with the final status
 
 from itertools import count
 
-from models.agentflow.events import CommandAnswered
-from models.agentflow.example.service import INVALID_MARKER
+from models.agentflow.events import CommandAnswered, ResultReceived
+from models.agentflow.example.service import DECLINED_MARKER, INVALID_MARKER
 from models.agentflow.example.workflows import SIGNAL_COUNT
 from models.agentflow.messages import Cancel, Signal, Start
 from models.agentflow.settings import Settings
@@ -17,7 +17,7 @@ ARGUMENT_COUNTS = {"chain": 0, "trip": 0, "fan": 0, "reminder": 0, "agent": 0, "
 """The workload's operations, each with its number of arguments. Most start the workflow of the same name.
 
 `cancel-trip` starts the `trip` workflow and cancels it. `twice` starts the `chain` workflow, repeats the request, and
-then reuses the run id with another input.
+then reuses the run id with another input or workflow.
 """
 
 WORKFLOW_OF_VERB = {"cancel-trip": "trip", "twice": "chain"}
@@ -34,6 +34,7 @@ class FlowClient(Actor):
     def on_start(self) -> None:
         self._store_client = StoreClient(self, self._store)
         self._input_random = self.random.child("orders")
+        self._extras_random = self.random.child("extras")
         self.spawn(self.run_workload())
 
     async def run_workload(self) -> None:
@@ -45,6 +46,8 @@ class FlowClient(Actor):
         workflow_input = run.encode() + (
             b" " + INVALID_MARKER if self._input_random.chance(self._settings.invalid) else b""
         )
+        if self._extras_random.chance(self._settings.declined):
+            workflow_input += b" " + DECLINED_MARKER
         start = Start(run, WORKFLOW_OF_VERB.get(step.verb, step.verb), workflow_input)
         with self.operation("start", key=run, arg=step.verb) as operation:
             await self._store_client.call_with_retries(start, deadline)
@@ -53,6 +56,10 @@ class FlowClient(Actor):
             if step.verb == "reminder":  # the only workflow that waits for signals
                 self.spawn(self._confirm_and_signal(start))
             return
+        if self._extras_random.chance(self._settings.cancels):
+            self.spawn(self._cancel(run, within_ms=self._extras_random.choice((100, 3000))))
+        if self._extras_random.chance(self._settings.notes):
+            self.spawn(self._send_signals(run, name="note", within_ms=600))
         if step.verb == "twice":
             await self._start_again(start, deadline)
         elif step.verb == "reminder":
@@ -62,12 +69,13 @@ class FlowClient(Actor):
         await self._await_end(run, deadline)
 
     async def _start_again(self, start: Start, deadline: int) -> None:
-        """Send the start request twice more. The store must accept an exact copy, and refuse one with another input."""
+        """Send the start request twice more. The store must accept an exact copy, and refuse one that differs."""
         with self.operation("start", key=start.run, arg="again") as operation:
             await self._store_client.call_with_retries(start, deadline)
             operation.ok()
+        others = Start(start.run, start.kind, start.input + b"!"), Start(start.run, "fan", start.input)
         with self.operation("start", key=start.run, arg="other") as operation:
-            await self._store_client.call_with_retries(Start(start.run, start.kind, start.input + b"!"), deadline)
+            await self._store_client.call_with_retries(self._extras_random.choice(others), deadline)
             operation.ok()
 
     async def _confirm_and_signal(self, start: Start) -> None:
@@ -78,22 +86,24 @@ class FlowClient(Actor):
         if await self._store_client.send_until_answered(start):
             await self._send_signals(start.run)
 
-    async def _send_signals(self, run: str) -> None:
+    async def _send_signals(self, run: str, name: str = "poke", within_ms: int = 2500) -> None:
         for serial in range(1, SIGNAL_COUNT + 1):
-            await self.sleep(self._input_random.between(0, 2500) * MS)
+            await self.sleep(self._input_random.between(0, within_ms) * MS)
             accepted = await self._store_client.send_until_answered(
-                Signal(run, name="poke", serial=serial, value=str(serial).encode()), times=self._draw_copies()
+                Signal(run, name=name, serial=serial, value=str(serial).encode()), times=self._draw_copies()
             )
-            self.emit(CommandAnswered(run, signal="poke", serial=serial, accepted=accepted))
+            self.emit(CommandAnswered(run, signal=name, serial=serial, accepted=accepted))
 
-    async def _cancel(self, run: str) -> None:
-        await self.sleep(self._input_random.between(0, 400) * MS)
+    async def _cancel(self, run: str, within_ms: int = 400) -> None:
+        await self.sleep(self._input_random.between(0, within_ms) * MS)
         accepted = await self._store_client.send_until_answered(Cancel(run), times=self._draw_copies())
         self.emit(CommandAnswered(run, signal="", serial=0, accepted=accepted))
 
     async def _await_end(self, run: str, deadline: int) -> None:
         with self.operation("end", key=run) as operation:
-            operation.ok((await self._store_client.wait_for_outcome(run, deadline)).status)
+            outcome = await self._store_client.wait_for_outcome(run, deadline)
+            self.emit(ResultReceived(run, outcome.result))
+            operation.ok(outcome.status)
 
     def _draw_copies(self) -> int:
         """Draw how often to send a signal or cancel. One in three is sent twice, to test deduplication."""

@@ -9,6 +9,8 @@ UNAVAILABLE = "unavailable"
 INVALID = "invalid"
 INVALID_MARKER = b"bad"
 """Every service rejects an order (a request's payload) that contains this marker."""
+DECLINED_MARKER = b"overdrawn"
+"""A service rejects a payment that contains this marker. The earlier steps of the workflow succeed."""
 
 
 class Served(Message):
@@ -44,7 +46,7 @@ class Service(Actor):
 
     @on(Do)
     def do(self, caller: Caller, message: Do) -> Served | None:
-        if INVALID_MARKER in message.order:
+        if INVALID_MARKER in message.order or (message.order.startswith(b"pay:") and DECLINED_MARKER in message.order):
             self.refuse(caller, INVALID)
             return None
         reply_or_refusal = self._ledger.begin(message.key, message.order)
@@ -60,7 +62,7 @@ class Service(Actor):
     def take_back(self, caller: Caller, message: TakeBack) -> Served | None:
         failure = self._draw_failure()
         if failure == "fails":
-            self.refuse(caller, UNAVAILABLE)
+            self.refuse(caller, INVALID if self._settings.undo_invalid else UNAVAILABLE)
             return None
         self._ledger.undo(message.key, message.undo_key)
         return None if failure in ("silent", "hangs") else Served(result=b"")

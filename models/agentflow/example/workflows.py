@@ -111,7 +111,7 @@ async def agent(flow: Flow, payload: bytes, policy: Policy) -> bytes:
     tools = flow.distinct(plan)
     start_index = flow.side_effect(lambda random: random.below(1000)) % len(tools)
     for tool in (*tools[start_index:], *tools[:start_index]):
-        await flow.step(tool, _step_input(tool, payload), policy)
+        await flow.step(tool, _step_input(f"{tool} at {flow.now()}", payload), policy)
     return ",".join(tools).encode()
 
 
@@ -165,6 +165,7 @@ async def call_service(service: str, attempt: Attempt) -> bytes:
     A refusal is normally `clean`: the request certainly had no effect. The refusal IN_PROGRESS is not clean: a
     duplicate of the request is still running.
     """
+    attempt.details = f"attempt {attempt.number} has called {service}".encode()
     try:
         return (await attempt.call_service(service, Do(attempt.key, attempt.input))).result
     except Refused as refused:

@@ -7,6 +7,7 @@ from models.agentflow.invariants.answers import RepliesMatchHistory
 from models.agentflow.invariants.deadlines import DeadlinesExact
 from models.agentflow.invariants.decisions import OneLease, ReplayEqual, StartOnce
 from models.agentflow.invariants.effects import EffectCount, SagaExact
+from models.agentflow.invariants.heartbeats import HeartbeatsKept
 from models.agentflow.invariants.liveness import Liveness
 from models.agentflow.invariants.outcomes import OutcomeJustified
 from models.agentflow.invariants.records import DurableBeforeStart, LegalState, RecordedOnce
@@ -39,5 +40,6 @@ CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "saga-exact": lambda system: SagaExact(dedupe=system.parameters.dedupe),
     "answers-true": lambda _: RepliesMatchHistory(),
     "deadlines-exact": lambda system: DeadlinesExact(system.parameters.decision_timeout),
+    "heartbeats-kept": lambda _: HeartbeatsKept(),
     "outcome-justified": lambda system: OutcomeJustified(system.parameters.history_max),
 }

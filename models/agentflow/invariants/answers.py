@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from models.agentflow import history as h
-from models.agentflow.events import CommandAnswered, Recorded
+from models.agentflow.events import CommandAnswered, Recorded, ResultReceived
 from models.agentflow.invariants.base import HistoryCheck
 from sim import Emitted, RunRecord
 from sim.invariants import node_and_time, sees
@@ -20,13 +20,15 @@ class Workflow:
     has_pivot: bool = False
     status: str = ""
     """How the last run ended, or empty while it is still running."""
+    result: bytes = b""
 
 
 class RepliesMatchHistory(HistoryCheck):
     """A request to start, signal or cancel a run is in the history if and only if the store accepted it.
 
-    The final status that a client receives is the recorded one. A signal or cancel is refused only if the workflow has
-    ended. After a cancel, new steps start only if the saga has already scheduled its pivot (point of no return).
+    A client receives the recorded status and result. A start is refused only if it conflicts, and a signal or cancel
+    only if the workflow has ended. After a cancel, new steps start only if the saga has already scheduled its pivot
+    (point of no return).
     """
 
     name = "answers-true"
@@ -44,6 +46,7 @@ class RepliesMatchHistory(HistoryCheck):
             self._workflows[event.run] = workflow
         elif isinstance(event, h.TERMINAL):
             workflow.status = type(event).__name__.upper()
+            workflow.result = event.result if isinstance(event, h.Completed) else b""
         elif isinstance(event, h.SignalReceived):
             workflow.commands.add((event.name, event.serial))
         elif isinstance(event, h.CancelRequested):
@@ -78,8 +81,18 @@ class RepliesMatchHistory(HistoryCheck):
         elif not reply.accepted and not workflow.status:
             self.report_violation(emitted, f"{prefix}, but the workflow is still open", variant="refused-while-open")
 
+    @sees(ResultReceived)
+    def on_result(self, emitted: Emitted[ResultReceived]) -> None:
+        run, result = emitted.event.run, emitted.event.result
+        if result != (recorded := self._workflows.get(run, Workflow()).result):
+            sentence = f"{node_and_time(emitted)} received {result!r} from {run}, whose result is {recorded!r}"
+            self.report_violation(emitted, sentence, variant="wrong-result")
+
     def at_end(self, record: RunRecord) -> None:
         for op in record.history:
+            if op.outcome == "fail" and op.arg != "other":
+                sentence = f"the store refused {op.client}'s valid request for the {op.f} of {op.key}"
+                self.report_violation(op.ret_ns or record.end_ns, sentence, variant=f"refused-{op.f}")
             if op.outcome != "ok" or op.f not in ("start", "end"):  # `f` is the operation's name
                 continue
             workflow, error = self._workflows.get(str(op.key)), ""

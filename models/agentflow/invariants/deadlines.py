@@ -67,6 +67,8 @@ class DeadlinesExact(HistoryCheck):
             self._report(
                 emitted, f"started attempt {event.attempt} at {step.label} out of sequence", variant="attempt-number"
             )
+        if isinstance(event, h.StepStarted) and _timeouts(step).get(SCHEDULE_TO_START, now) < now:
+            self._report(emitted, f"started {step.label} after its {SCHEDULE_TO_START} timeout", variant="started-late")
         if isinstance(event, h.StepTimedOut) and now < _timeouts(step).get(event.which, now + 1):
             self._report(
                 emitted, f"fired the {event.which} timeout of {step.label}, which was not due", variant="early"

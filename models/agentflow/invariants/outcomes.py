@@ -12,6 +12,7 @@ from sim.invariants import node_and_time
 @dataclass
 class _Run:
     incomplete_steps: set[int] = field(default_factory=set)
+    results: dict[int, bytes] = field(default_factory=dict)  # by step
     has_failure: bool = False
     has_cancel: bool = False
     pivot: int = 0  # the id of the step that marks the saga's point of no return; 0 if absent or failed
@@ -57,12 +58,18 @@ class OutcomeJustified(HistoryCheck):
                 error = "nothing had failed and nobody had cancelled the run"
             case h.CancelRequested() if run.has_cancel:
                 error = "the run was cancelled already"
+            case h.StepScheduled(name="collect") if not _joined_results(run).startswith(event.input):
+                error = "the parallel steps, in the order of their scheduling, had other results"
             case h.StepStarted() if step := self.steps.get((recorded.run, event.id)):
                 if not step.undoes_step and step.event_number > self._history_max:
                     error = f"the step was scheduled beyond the limit of {self._history_max} events"
                 elif step.undoes_step and not step.command.undo:
                     error = f"step {step.undoes_step} has no compensation"
         return error
+
+
+def _joined_results(run: _Run) -> bytes:
+    return b"".join(result for _, result in sorted(run.results.items()))
 
 
 def _apply(run: _Run, event: h.HistoryEvent) -> None:
@@ -73,6 +80,7 @@ def _apply(run: _Run, event: h.HistoryEvent) -> None:
                 run.pivot = event.id
         case h.StepCompleted():
             run.incomplete_steps.discard(event.id)
+            run.results[event.id] = event.result
         case h.StepFailed() | h.StepTimedOut() if not event.retry_at:
             run.has_failure = True
             if event.id == run.pivot:

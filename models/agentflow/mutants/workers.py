@@ -1,5 +1,6 @@
 """Planted bugs in the workflow engine's activity workers and in the services that they call."""
 
+import msgspec
 from typing_extensions import override
 
 from models.agentflow.attempt import Attempt
@@ -43,6 +44,21 @@ class UndoNotKeyed(Worker):
     @override
     def undo_key(self, given: StepGiven) -> str:
         return f"{given.key}/undo#{given.token.attempt}"
+
+
+@MUTANTS.add(
+    "drops-progress",
+    replaces="worker",
+    breaks="heartbeats-kept",
+    source="a common mistake",
+    scenario="mutants/cut-worker",
+)
+class DropsProgress(Worker):
+    """Begins every attempt without the progress that the last heartbeat saved."""
+
+    @override
+    async def run_attempt(self, given: StepGiven) -> None:
+        await super().run_attempt(msgspec.structs.replace(given, details=b""))
 
 
 @MUTANTS.add(

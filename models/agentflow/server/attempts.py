@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from models.agentflow import history as h
 from models.agentflow.attempt import NO_ACTIVITY
-from models.agentflow.events import LateResult
+from models.agentflow.events import HeartbeatTaken, LateResult
 from models.agentflow.messages import Heartbeat, Late, StepDone, StepError, StepGiven, StoreAck, Token
 from models.agentflow.server.run_state import DONE, STARTED, RunState, Step
 
@@ -44,6 +44,7 @@ class Attempts:
         if step is None or not self.accepts_heartbeat(step, message.token):
             return Late()
         self._run_log.heartbeat(run, step, message.details)
+        self._node.emit(HeartbeatTaken(run.id, step.id, message.token.attempt, self._run_log.now(), message.details))
         self._node.on_run_changed(run.id)
         return StoreAck()
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from models.agentflow import history as h
-from models.agentflow.events import Leased, ReadBack, Recorded
+from models.agentflow.events import HeartbeatTaken, Leased, ReadBack, Recorded
 from models.agentflow.server.run_state import RunState, Step
 from models.patterns import Journal
 from sim import Message
@@ -68,6 +68,8 @@ class RunLog:
             self._apply(record)
             if isinstance(record, EventBatch):
                 self._emit(record, ReadBack)
+            elif isinstance(record, HeartbeatRecord):
+                node.emit(HeartbeatTaken(record.run, record.step, record.attempt, record.at, record.details))
 
     def now(self) -> int:
         """Return the store's time in ns. It never stalls or goes back, even across a restart.
