@@ -90,3 +90,12 @@ class CasLost(Event):
     """A compare-and-swap or a conditional batch found an unexpected version and had no effect."""
 
     key: str
+
+
+class ProbeAnswered(Event):
+    """The store answered a request whose right answer the API fixes. `uploads` are those that the probe has opened."""
+
+    request: str
+    expected: str
+    found: str
+    uploads: tuple[int, ...]

@@ -7,7 +7,7 @@ from models.veristore import client_events, events, object_events
 from models.veristore.aliases import ALIASES
 from models.veristore.clients.client import VERBS, StoreClient
 from models.veristore.engine.recovery import FAULTY, READY
-from models.veristore.invariants.client_checks import KV_CHECKS, OBJECT_CHECKS
+from models.veristore.invariants.client_checks import KV_CHECKS, OBJECT_CHECKS, SINGLE_NODE_CHECKS
 from models.veristore.invariants.engine_checks import ENGINE_CHECKS
 from models.veristore.landmarks import ENGINE_LANDMARKS, OBJECT_LANDMARKS
 from models.veristore.mutants import MUTANTS
@@ -50,7 +50,7 @@ MODEL = Model(
     verbs=VERBS,  # the operations that clients can perform
     events=[events, object_events, client_events],
     aliases=ALIASES,
-    checks={**ENGINE_CHECKS, **KV_CHECKS, **OBJECT_CHECKS},
+    checks={**ENGINE_CHECKS, **KV_CHECKS, **OBJECT_CHECKS, **SINGLE_NODE_CHECKS},
     landmarks={**ENGINE_LANDMARKS, **OBJECT_LANDMARKS},
     mutants=MUTANTS,
     roles={"ready": _in_state(READY), "faulty": _in_state(FAULTY)},

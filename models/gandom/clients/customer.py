@@ -67,7 +67,7 @@ class Customer:
 
     def _draw_card(self) -> str:
         session = self._session
-        if session.random.chance(session.settings.bad_cards):
+        if session.settings.bad_cards and session.random.chance(session.settings.bad_cards):
             return session.random.choice((DECLINED, SLOW_DECLINED))
         return session.random.weighted(CARD_WEIGHTS)
 

@@ -211,7 +211,7 @@ class EventIsTruth(WebhookHandler):
 @MUTANTS.add(
     "answers-first",
     replaces="webhook_handler",
-    breaks="liveness charge-order",
+    breaks="webhooks-once liveness charge-order",
     source="a common mistake",
     scenario="mutants/webhooks-alone",
 )

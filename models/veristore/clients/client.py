@@ -12,6 +12,7 @@ from models.veristore.clients.connection import NodeConnection, StoreConnection
 from models.veristore.clients.kv_client import KvClient, VerbHandler
 from models.veristore.clients.multipart_client import MultipartClient
 from models.veristore.clients.object_client import ObjectClient
+from models.veristore.clients.probe_client import ProbeClient
 from models.veristore.clients.settings import ClientSettings
 from models.veristore.clients.shards import Shards
 from sim import Actor, Script, Step
@@ -34,6 +35,7 @@ VERBS = {
     "multipart": 1,
     "multipart-if": 1,
     "multipart-abort": 1,
+    "probe": 0,  # sends invalid and unusual requests on keys of its own
 }
 """The operations that a workload can use, each with its number of arguments after the key."""
 
@@ -82,4 +84,5 @@ class StoreClient(Actor):
         values = KvClient(self, shards, settings.page_max, self.random.child("values"))
         objects = ObjectClient(self, shards, settings, self.random.child("objects"), self._parts.conditional)
         multipart = MultipartClient(self, shards, settings, self.random.child("multipart"), objects)
-        return {**values.handlers, **objects.handlers, **multipart.handlers}
+        probes = ProbeClient(self, shards, settings.part_min, self.random.child("probes"))
+        return {**values.handlers, **objects.handlers, **multipart.handlers, **probes.handlers}

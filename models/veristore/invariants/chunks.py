@@ -19,6 +19,8 @@ from models.veristore.object_events import (
 from sim import Emitted, format_ns
 from sim.invariants import Invariant, node_and_time, sees
 
+ReferenceEvent = Ticked | ObjectCommitted | ObjectDeleted | UploadChanged | PartChanged
+
 
 class ChunkReferences:
     """One store's logical time and its references to chunks."""
@@ -28,6 +30,20 @@ class ChunkReferences:
         self.objects: dict[tuple[str, str], tuple[Extent, ...]] = {}  # by (bucket, key)
         self.parts: dict[tuple[int, int], Extent] = {}  # by (multipart upload, part number)
         self.is_upload_open: dict[int, bool] = {}  # by upload
+
+    def apply(self, event: ReferenceEvent) -> None:
+        if isinstance(event, Ticked):
+            self.time = event.now
+        elif isinstance(event, ObjectCommitted):
+            self.objects[event.bucket, event.key] = event.extents
+        elif isinstance(event, ObjectDeleted):
+            self.objects.pop((event.bucket, event.key), None)
+        elif isinstance(event, UploadChanged):
+            self.is_upload_open[event.upload] = event.state == "open"
+        elif event.source is None:  # `source` holds the part's chunks; None means that it was removed
+            self.parts.pop((event.upload, event.part), None)
+        else:
+            self.parts[event.upload, event.part] = event.source
 
     def describe_referrer(self, upload: int) -> str:
         """Describe something that refers to the chunks of an upload. Return an empty string if nothing does."""
@@ -65,35 +81,12 @@ class ReachableKept(Invariant):
     def on_read_end(self, read: Emitted[ReadEnded | ReadFailed]) -> None:
         self._reads.pop((read.node, read.event.read), None)
 
-    @sees(Ticked)
-    def on_tick(self, tick: Emitted[Ticked]) -> None:
-        if store := self._store_unless_replayed(tick, tick.event.seq):
-            store.time = tick.event.now
-
-    @sees(ObjectCommitted)
-    def on_commit(self, commit: Emitted[ObjectCommitted]) -> None:
-        if store := self._store_unless_replayed(commit, commit.event.seq):
-            store.objects[commit.event.bucket, commit.event.key] = commit.event.extents
-            self._store_of_bucket[commit.event.bucket] = store
-
-    @sees(ObjectDeleted)
-    def on_delete(self, delete: Emitted[ObjectDeleted]) -> None:
-        if store := self._store_unless_replayed(delete, delete.event.seq):
-            store.objects.pop((delete.event.bucket, delete.event.key), None)
-
-    @sees(UploadChanged)
-    def on_upload(self, change: Emitted[UploadChanged]) -> None:
+    @sees(Ticked, ObjectCommitted, ObjectDeleted, UploadChanged, PartChanged)
+    def on_change(self, change: Emitted[ReferenceEvent]) -> None:
         if store := self._store_unless_replayed(change, change.event.seq):
-            store.is_upload_open[change.event.upload] = change.event.state == "open"
-
-    @sees(PartChanged)
-    def on_part(self, change: Emitted[PartChanged]) -> None:
-        event = change.event
-        if store := self._store_unless_replayed(change, event.seq):
-            if event.source is None:  # `source` holds the part's chunks; None means that it was removed
-                store.parts.pop((event.upload, event.part), None)
-            else:
-                store.parts[event.upload, event.part] = event.source
+            store.apply(change.event)
+            if isinstance(change.event, ObjectCommitted):
+                self._store_of_bucket[change.event.bucket] = store
 
     @sees(ChunkCollected)
     def on_collect(self, emitted: Emitted[ChunkCollected]) -> None:

@@ -4,10 +4,12 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from models.veristore.clients.settings import ClientSettings
+from models.veristore.invariants.answers import AnswersRight
 from models.veristore.invariants.chunks import ReachableKept
 from models.veristore.invariants.lists import ListCommitted
 from models.veristore.invariants.objects import ObjectWhole, OneWinner
 from models.veristore.invariants.replay_filter import ReplayFilter
+from models.veristore.invariants.retention import RetentionKept
 from models.veristore.invariants.uploads import TerminalUpload, UploadsCollected
 from models.veristore.invariants.values import BatchWhole, DeletedUnseen
 from sim import Check, System
@@ -41,3 +43,8 @@ def object_checks(*, replicated: bool) -> Mapping[str, Callable[[System[Any]], C
 
 
 OBJECT_CHECKS = object_checks(replicated=False)
+
+SINGLE_NODE_CHECKS: Mapping[str, Callable[[System[Any]], Check]] = {
+    "answers-right": lambda system: AnswersRight(system.parameters.upload_ttl),
+    "retention-kept": lambda system: RetentionKept(system.parameters),
+}

@@ -1,13 +1,13 @@
 """Checks of a storage engine's crash recovery. Most use a shadow copy of its log, which is rebuilt from events."""
 
-from models.veristore.events import Acked, CorruptionFound, Digest, Proposed, Recovered
+from models.veristore.events import Acked, CorruptionFound, Digest, Proposed, ReadServed, Recovered
 from models.veristore.invariants.shadow_log import ShadowLogCheck, ShadowLogs
 from sim import Emitted, RunRecord
 from sim.invariants import Invariant, node_and_time, sees
 
 
 class DurablePrefix(ShadowLogCheck):
-    """A store recovers a prefix of its log that includes every acknowledged batch.
+    """A store recovers a prefix of its log that includes every batch that was acknowledged or visible to a read.
 
     A store is allowed to stop serving because of corruption only if a fault damaged its disk. With `strict_recovery` it
     is always allowed to stop, because that mode rejects even a torn tail.
@@ -20,6 +20,7 @@ class DurablePrefix(ShadowLogCheck):
         super().__init__(logs)
         self._strict_recovery = strict_recovery
         self._last_ack: dict[str, Emitted[Acked]] = {}
+        self._last_read: dict[str, Emitted[ReadServed]] = {}
         self._stopped: dict[str, Emitted[CorruptionFound]] = {}
         self._serving: set[tuple[str, int]] = set()  # (node, incarnation)
         self._stopped_while_serving: list[Emitted[CorruptionFound]] = []  # these count even if the store recovers
@@ -27,6 +28,10 @@ class DurablePrefix(ShadowLogCheck):
     @sees(Acked)
     def on_ack(self, ack: Emitted[Acked]) -> None:
         self._last_ack[ack.node] = ack
+
+    @sees(ReadServed)
+    def on_read(self, read: Emitted[ReadServed]) -> None:
+        self._last_read[read.node] = read
 
     @sees(CorruptionFound)
     def on_corruption(self, corruption: Emitted[CorruptionFound]) -> None:
@@ -43,6 +48,9 @@ class DurablePrefix(ShadowLogCheck):
         if ack is not None and ack.event.seq > event.last:
             detail = f"{node_and_time(ack)} acknowledged batch {ack.event.seq}, but {recovered}"
             self.report_violation(recovery, detail, ack, variant="lost-batch")
+        elif (read := self._last_read.get(recovery.node)) is not None and read.event.seq > event.last:
+            detail = f"{node_and_time(read)} served a read at batch {read.event.seq}, but {recovered}"
+            self.report_violation(recovery, detail, read, variant="lost-read")
         elif log.log_hash_at(event.last) != event.chain:  # the chain is the running hash of the log
             self.report_violation(recovery, f"{recovered}, but not the batches that it appended", variant="wrong-log")
         elif log.digest_at(event.last) != event.digest:  # the digest is a hash of all live entries

@@ -65,7 +65,10 @@ class StandbyFollows(LivenessCheck):
 
 
 class StandbySame(Invariant):
-    """Standby and primary hold the same batch at each sequence number, unless the primary has reported divergence."""
+    """Standby and primary hold the same batch at each sequence number, unless the primary has reported divergence.
+
+    The primary may report that only if its disk has lost durable data.
+    """
 
     name = "standby-same"
     claim = "the standby held the batches of its primary"
@@ -75,11 +78,12 @@ class StandbySame(Invariant):
         self._standby = standby
         # node -> sequence number -> (the hashes of the batch's changes, the event that reported the batch)
         self._batches: dict[str, dict[int, tuple[bytes, Emitted]]] = {primary: {}, standby: {}}
-        self._diverged = False
+        self._diverged: Emitted | None = None
+        self._has_discarded = False
 
     @sees(StandbyDiverged)
-    def on_diverged(self, _: Emitted) -> None:
-        self._diverged = True
+    def on_diverged(self, emitted: Emitted) -> None:
+        self._diverged = emitted
 
     @sees(Appended)
     def on_append(self, append: Emitted[Appended]) -> None:
@@ -87,10 +91,15 @@ class StandbySame(Invariant):
 
     @sees(RecordsDiscarded)
     def on_discard(self, discard: Emitted[RecordsDiscarded]) -> None:
+        self._has_discarded |= discard.node == self._primary
         for seq in range(discard.event.first, discard.event.last + 1):
             self._batches.get(discard.node, {})[seq] = b"", discard
 
-    def at_end(self, record: RunRecord) -> None:  # noqa: ARG002
+    def at_end(self, record: RunRecord) -> None:
+        may_have_lost = self._has_discarded or any(self._primary in fault.damaged for fault in record.faults)
+        if self._diverged and not may_have_lost:
+            detail = f"{node_and_time(self._diverged)} abandoned its standby, although it had lost no batch"
+            self.report_violation(self._diverged, detail, variant="abandoned")
         if self._diverged or not self._batches[self._standby]:
             self.not_judged("the primary reported divergence" if self._diverged else "no standby appended a batch")
             return

@@ -15,4 +15,4 @@ workload:
   - {system: bakery, clients: 4, rate: 3/s, keys: 3, mix: {order: 1}, timeout: 5s}
 faults:
   - {every: 700ms, for: 150ms, crash: {nodes: n2, disk: keep}}
-expect: {violates: liveness}
+expect: {violates: webhooks-once}

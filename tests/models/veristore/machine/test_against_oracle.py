@@ -181,7 +181,7 @@ def test_replies_and_reads_are_those_of_the_oracle(script: list[Step]) -> None:
 MACHINES = {
     name: cast("Parts", mutant.part).machine
     for name, mutant in MUTANTS.items()
-    if name not in ("no-serials", "last-serial-only")
+    if name not in ("no-serials", "last-serial-only", "delete-leaks-chunks")  # the oracle has no sessions or chunks
 }
 
 

@@ -1,0 +1,105 @@
+"""Checks that an object store keeps what it no longer needs for the promised time, and then deletes it."""
+
+from typing import Any
+
+from models.veristore.clients.settings import ClientSettings
+from models.veristore.invariants.chunks import ChunkReferences
+from models.veristore.invariants.replay_filter import ReplayFilter
+from models.veristore.object_events import (
+    ChunkCollected,
+    ChunkWritten,
+    ObjectCommitted,
+    ObjectDeleted,
+    PartChanged,
+    Ticked,
+    UploadChanged,
+)
+from sim import Emitted, RunRecord, format_ns
+from sim.invariants import Invariant, node_and_time, sees
+
+StoreEvent = Ticked | ObjectCommitted | ObjectDeleted | UploadChanged | PartChanged | ChunkWritten | ChunkCollected
+
+
+class _Store(ChunkReferences):
+    def __init__(self) -> None:
+        super().__init__()
+        self.chunks: dict[int, set[int]] = {}  # upload -> the numbers of its stored chunks
+        self.unreferenced_since: dict[int, int] = {}  # upload -> logical time
+        self.closed: dict[int, Emitted[UploadChanged]] = {}  # the uploads that have ended and still have a record
+        self.closed_at: dict[int, int] = {}  # upload -> logical time
+
+
+class RetentionKept(Invariant):
+    """Unreferenced chunks stay for `grace`, and the record of a closed upload for `grace` or `result_kept`.
+
+    After faults stop, both are deleted within two rounds of garbage collection and two ticks. All times are the store's
+    logical time, which never goes back.
+    """
+
+    name = "retention-kept"
+    claim = "garbage was kept for the promised time, and then deleted"
+    events_under_test = (UploadChanged,)
+
+    def __init__(self, settings: ClientSettings) -> None:
+        self._settings = settings
+        self._replay_filter = ReplayFilter()
+        self._stores: dict[str, _Store] = {}
+
+    @sees(Ticked, ObjectCommitted, ObjectDeleted, UploadChanged, PartChanged, ChunkWritten, ChunkCollected)
+    def on_change(self, emitted: Emitted[StoreEvent]) -> None:
+        event = emitted.event
+        if not self._replay_filter.is_first_application(emitted, event.seq):
+            return
+        store = self._stores.get(emitted.node) or self._stores.setdefault(emitted.node, _Store())
+        if isinstance(event, Ticked):
+            self._on_tick(emitted, event, store)
+        elif isinstance(event, ChunkWritten):
+            store.chunks.setdefault(event.upload, set()).add(event.n)
+        elif isinstance(event, ChunkCollected):
+            self._on_collect(emitted, event, store)
+        elif isinstance(event, UploadChanged):
+            self._on_upload(emitted, event, store)
+        if not isinstance(event, (ChunkWritten, ChunkCollected)):
+            store.apply(event)
+
+    def _on_tick(self, emitted: Emitted, tick: Ticked, store: _Store) -> None:
+        if tick.now < store.time:
+            detail = f"{node_and_time(emitted)} set its logical time back by {format_ns(store.time - tick.now)}"
+            self.report_violation(emitted, detail, variant="time-reversed")
+        for upload, chunks in store.chunks.items():
+            if chunks and upload not in store.unreferenced_since and not store.describe_referrer(upload):
+                store.unreferenced_since[upload] = store.time
+
+    def _on_collect(self, emitted: Emitted, chunk: ChunkCollected, store: _Store) -> None:
+        store.chunks.get(chunk.upload, set()).discard(chunk.n)
+        kept = store.time - store.unreferenced_since.get(chunk.upload, store.time)
+        if kept < self._settings.grace:
+            detail = f"{node_and_time(emitted)} deleted a chunk of upload {chunk.upload} after {format_ns(kept)}"
+            self.report_violation(emitted, f"{detail} of its grace period", variant="chunk-early")
+
+    def _on_upload(self, emitted: Emitted[Any], upload: UploadChanged, store: _Store) -> None:
+        if upload.state in ("completed", "aborted"):
+            store.closed[upload.upload] = emitted
+            store.closed_at[upload.upload] = store.time
+        elif (closed := store.closed.pop(upload.upload, None)) is not None:
+            kept = store.time - store.closed_at[upload.upload]
+            if kept < self._retention(closed.event):
+                detail = f"{node_and_time(emitted)} forgot upload {upload.upload} only {format_ns(kept)} after its end"
+                self.report_violation(emitted, detail, closed, variant="record-early")
+
+    def _retention(self, upload: UploadChanged) -> int:
+        return self._settings.result_kept if upload.kind == "multipart" else self._settings.grace
+
+    def at_end(self, record: RunRecord) -> None:
+        slack = 2 * (self._settings.collect_every + self._settings.tick_every)
+        if record.end_ns - record.settle_ns < slack:
+            return
+        for name, store in self._stores.items():
+            for upload, since in store.unreferenced_since.items():
+                if store.chunks[upload] and store.time - since > self._settings.grace + slack:
+                    detail = f"{name} still has chunks of upload {upload}, unused for {format_ns(store.time - since)}"
+                    self.report_violation(record.end_ns, detail, variant="chunks-left")
+            for upload, closed in store.closed.items():
+                if (age := store.time - store.closed_at[upload]) > self._retention(closed.event) + slack:
+                    detail = f"{name} still has the record of upload {upload}, {format_ns(age)} after its end"
+                    self.report_violation(record.end_ns, detail, closed, variant="record-left")

@@ -1,0 +1,43 @@
+"""Planted bugs that ordinary reads and writes do not show: a check that is skipped, and chunks that leak."""
+
+from typing_extensions import override
+
+from models.veristore.machine.commands import DeleteObject, PartTag
+from models.veristore.machine.multipart import Multipart
+from models.veristore.machine.objects import Objects
+from models.veristore.machine.replies import Reply, Written
+from models.veristore.machine.stored import Part
+from models.veristore.machine.view import Transaction
+from models.veristore.mutants.catalogue import MUTANTS, machine_component
+
+
+@MUTANTS.add(
+    "any-part-etag",
+    replaces=machine_component("multipart"),
+    breaks="answers-right",
+    source="a common mistake",
+    scenario="swarm-probes",
+)
+class AnyPartEtag(Multipart):
+    """Completes an upload without comparing the ETags of its parts."""
+
+    @override
+    def _listed_parts(self, parts: dict[int, Part], tags: tuple[PartTag, ...]) -> list[Part]:
+        stored = tuple(PartTag(tag.part, parts[tag.part].etag) if tag.part in parts else tag for tag in tags)
+        return super()._listed_parts(parts, stored)
+
+
+@MUTANTS.add(
+    "delete-leaks-chunks",
+    replaces=machine_component("objects"),
+    breaks="retention-kept",
+    source="a common mistake",
+    scenario="swarm-probes",
+)
+class DeleteLeaksChunks(Objects):
+    """Deletes an object's metadata, and does not hand its chunks to the garbage collector."""
+
+    @override
+    def delete(self, txn: Transaction, command: DeleteObject) -> Reply:
+        self.metadata.remove(txn, command.bucket, command.key)
+        return Written(txn.seq)
