@@ -99,3 +99,11 @@ class ProbeAnswered(Event):
     expected: str
     found: str
     uploads: tuple[int, ...]
+
+
+class SweepStage(Event):
+    """A pass of garbage collection over the `chunks` or the `uploads` of a store begins, or has reached the end."""
+
+    store: str
+    what: str
+    has_ended: bool

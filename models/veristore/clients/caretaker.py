@@ -1,5 +1,6 @@
 """Background tasks that advance an object store's logical clock and run its garbage collection, by sending commands."""
 
+from models.veristore.client_events import SweepStage
 from models.veristore.clients.connection import StoreConnection
 from models.veristore.clients.settings import ClientSettings
 from models.veristore.machine import commands
@@ -13,7 +14,8 @@ SWEEP_LIMIT = 20
 class Caretaker:
     """Runs inside a client, and serves one store."""
 
-    def __init__(self, actor: Actor, port: StoreConnection, settings: ClientSettings) -> None:
+    def __init__(self, actor: Actor, port: StoreConnection, settings: ClientSettings, store: str = "") -> None:
+        self._store = store
         self._actor = actor
         self._connection = port
         self._settings = settings
@@ -34,9 +36,13 @@ class Caretaker:
             await self._run_pass(commands.CollectChunks)
 
     async def _run_pass(self, command_type: type[commands.ExpireUploads] | type[commands.CollectChunks]) -> None:
+        what = "chunks" if command_type is commands.CollectChunks else "uploads"
+        self._actor.emit(SweepStage(self._store, what, has_ended=False))
         start = 1  # an upload id
         while True:
             progress = await self._send(command_type(start, SWEEP_LIMIT))
+            if progress is not None and not progress.next:
+                self._actor.emit(SweepStage(self._store, what, has_ended=True))
             if progress is None or not progress.next:  # `next` is 0 after the last upload
                 return
             start = progress.next

@@ -70,7 +70,7 @@ class StoreClient(Actor):
         for server in self._servers if self._caretaker else ():
             caretaker = Caretaker(self, self.port(server, purpose="time"), self._settings)
             self.spawn(caretaker.keep_time())
-            self.spawn(Caretaker(self, self.port(server, purpose="sweep"), self._settings).sweep())
+            self.spawn(Caretaker(self, self.port(server, purpose="sweep"), self._settings, server).sweep())
 
     async def story(self) -> None:
         """Run the workload."""

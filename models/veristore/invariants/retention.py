@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from models.veristore.client_events import SweepStage
 from models.veristore.clients.settings import ClientSettings
 from models.veristore.invariants.chunks import ChunkReferences
 from models.veristore.invariants.replay_filter import ReplayFilter
@@ -14,7 +15,7 @@ from models.veristore.object_events import (
     Ticked,
     UploadChanged,
 )
-from sim import Emitted, RunRecord, format_ns
+from sim import Emitted, format_ns
 from sim.invariants import Invariant, node_and_time, sees
 
 StoreEvent = Ticked | ObjectCommitted | ObjectDeleted | UploadChanged | PartChanged | ChunkWritten | ChunkCollected
@@ -26,14 +27,15 @@ class _Store(ChunkReferences):
         self.chunks: dict[int, set[int]] = {}  # upload -> the numbers of its stored chunks
         self.unreferenced_since: dict[int, int] = {}  # upload -> logical time
         self.closed: dict[int, Emitted[UploadChanged]] = {}  # the uploads that have ended and still have a record
+        self.sweep_began_at = 0
         self.closed_at: dict[int, int] = {}  # upload -> logical time
 
 
 class RetentionKept(Invariant):
     """Unreferenced chunks stay for `grace`, and the record of a closed upload for `grace` or `result_kept`.
 
-    After faults stop, both are deleted within two rounds of garbage collection and two ticks. All times are the store's
-    logical time, which never goes back.
+    The next complete pass of garbage collection deletes both. All times are the store's logical time, which never goes
+    back.
     """
 
     name = "retention-kept"
@@ -90,16 +92,24 @@ class RetentionKept(Invariant):
     def _retention(self, upload: UploadChanged) -> int:
         return self._settings.result_kept if upload.kind == "multipart" else self._settings.grace
 
-    def at_end(self, record: RunRecord) -> None:
-        slack = 2 * (self._settings.collect_every + self._settings.tick_every)
-        if record.end_ns - record.settle_ns < slack:
+    @sees(SweepStage)
+    def on_sweep(self, sweep: Emitted[SweepStage]) -> None:
+        event, store = sweep.event, self._stores.get(sweep.event.store)
+        if store is None:
             return
-        for name, store in self._stores.items():
-            for upload, since in store.unreferenced_since.items():
-                if store.chunks[upload] and store.time - since > self._settings.grace + slack:
-                    detail = f"{name} still has chunks of upload {upload}, unused for {format_ns(store.time - since)}"
-                    self.report_violation(record.end_ns, detail, variant="chunks-left")
-            for upload, closed in store.closed.items():
-                if (age := store.time - store.closed_at[upload]) > self._retention(closed.event) + slack:
-                    detail = f"{name} still has the record of upload {upload}, {format_ns(age)} after its end"
-                    self.report_violation(record.end_ns, detail, closed, variant="record-left")
+        if not event.has_ended:
+            store.sweep_began_at = store.time
+            return
+        for upload in self._due(store, event.what):
+            kept = "chunks" if event.what == "chunks" else "record"
+            detail = f"a pass of {node_and_time(sweep)} over {event.store} left the {kept} of upload {upload}"
+            self.report_violation(sweep, detail, variant=f"{kept}-left")
+
+    def _due(self, store: _Store, what: str) -> list[int]:
+        """Return the uploads whose chunks or records were due when the pass began, and are still there."""
+        began_at = store.sweep_began_at
+        if what == "chunks":
+            unreferenced = store.unreferenced_since.items()
+            return [up for up, since in unreferenced if store.chunks[up] and began_at - since > self._settings.grace]
+        closed = store.closed.items()
+        return [up for up, end in closed if began_at - store.closed_at[up] > self._retention(end.event)]
