@@ -12,7 +12,7 @@ SWEEP_LIMIT = 20
 
 
 class Caretaker:
-    """Runs inside a client, and serves one store."""
+    """Runs inside a client, and serves one store. If `store` names it, the checks learn of each pass."""
 
     def __init__(self, actor: Actor, port: StoreConnection, settings: ClientSettings, store: str = "") -> None:
         self._store = store
@@ -37,15 +37,19 @@ class Caretaker:
 
     async def _run_pass(self, command_type: type[commands.ExpireUploads] | type[commands.CollectChunks]) -> None:
         what = "chunks" if command_type is commands.CollectChunks else "uploads"
-        self._actor.emit(SweepStage(self._store, what, has_ended=False))
+        self._report(what, has_ended=False)
         start = 1  # an upload id
         while True:
             progress = await self._send(command_type(start, SWEEP_LIMIT))
             if progress is not None and not progress.next:
-                self._actor.emit(SweepStage(self._store, what, has_ended=True))
+                self._report(what, has_ended=True)
             if progress is None or not progress.next:  # `next` is 0 after the last upload
                 return
             start = progress.next
+
+    def _report(self, what: str, *, has_ended: bool) -> None:
+        if self._store:
+            self._actor.emit(SweepStage(self._store, what, has_ended))
 
     async def _send(
         self, command: commands.Tick | commands.ExpireUploads | commands.CollectChunks
