@@ -4,6 +4,7 @@ Tenants emit every reply as `Answered` or `SubmitRefused`, so that checks can ve
 """
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import TypeVar
 
@@ -23,7 +24,7 @@ from sim.retries import RetryingClient
 
 R = TypeVar("R", bound=Message)
 
-VERBS = {"submit": 6, "twice": 6, "other": 0, "again": 0, "reuse": 0, "cancel": 0, "status": 0, "jobs": 0}
+VERBS = {"submit": 6, "twice": 6, "other": 0, "again": 0, "reuse": 0, "cancel": 0, "status": 0, "jobs": 0, "foreign": 0}
 """Tenant operations with their argument counts. Their key is an idempotency key.
 
 `submit` takes the queue, the number of gang members, GPUs per member, GPU type, running time (ms) and priority.
@@ -100,6 +101,7 @@ class Tenant(Actor):
             "cancel": self._cancel,
             "status": self._status,
             "jobs": self._list,
+            "foreign": self._ask_as_other_tenant,
         }
 
     # Job specs
@@ -238,6 +240,31 @@ class Tenant(Actor):
             for reply in listed.jobs:
                 self._record_reply(reply.key, "jobs", reply, reply.spec)
             operation.ok(len(listed.jobs))
+
+    async def _ask_as_other_tenant(self, step: Step) -> None:
+        """Read or cancel a job in the name of a tenant that does not own it. The API server must refuse."""
+        job = self._choose_job(step)
+        if job is None:
+            return
+        other = f"not-{self.tenant}"
+        request: Request[m.JobSeen] = m.StatusAsk(other, job.name, self._highest_revision)
+        if self._choices.below(2):
+            request = m.CancelAsk(other, job.name, job.uid)
+        with suppress(Refused, Timeout):
+            reply = await self._call_with_retries(request)
+            self.emit(
+                Answered(
+                    other,
+                    job.key,
+                    "foreign",
+                    reply.name,
+                    reply.uid,
+                    reply.tenant,
+                    reply.state,
+                    reply.revision,
+                    reply.spec,
+                )
+            )
 
     def _choose_job(self, step: Step) -> m.JobSeen | None:
         if self._script.literal is not None:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from functools import partial
 
-from models.veriflow import events
+from models.veriflow import events, step_events
 from models.veriflow.aliases import ALIASES
 from models.veriflow.api import Api
 from models.veriflow.checkpoint import Checkpoints
@@ -63,6 +63,6 @@ MODEL = Model(
     landmarks=LANDMARKS,
     roles=ROLES,
     mutants=MUTANTS,
-    events=[events],
+    events=[events, step_events],
     aliases=ALIASES,
 )

@@ -16,13 +16,16 @@ systems:
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:
-  - {clients: 3, rate: 8/s, timeout: 1s, mix: {submit: 5, twice: 1, again: 1, other: 1, reuse: 3, cancel: 3, status: 3, jobs: 1}}
+  - {clients: 3, rate: 8/s, timeout: 1s, mix: {submit: 5, twice: 1, again: 1, other: 1, reuse: 3, cancel: 3, status: 3, jobs: 1, foreign: 1}}
   - timeout: 1s
     operations:
       - {at: 900ms, client: technician, unplug: [n8, 1]}
       - {at: 1400ms, client: technician, replug: [n8, 1]}
       - {at: 1s, client: admin, claim: [n10, 3, 40000000000]}
       - {at: 1500ms, client: admin, unclaim: claim/n10/3}
+      - {at: 1600ms, client: admin, claim: [n10, 3, 40000000000]}
+      - {at: 1700ms, client: admin, claim: [n10, "03", 50000000000]}  # a second claim on device 3, which does not fit
+      - {at: 1800ms, client: admin, claim: [n10, "003", 40000000000]}  # a third, which fits
       - {at: 2s, client: admin, drain: n10}
       - {at: 2300ms, client: admin, uncordon: n10}
       - {at: 3s, client: admin, quota: [research, 2]}
@@ -44,6 +47,7 @@ nemesis:
       - - {every: {exponential: 1500ms}, for: 5ms..200ms, crash: {nodes: "role:busy"}}
         - {at: 0s, link: {from: "role:agent", to: servers, replay: 50%, age: {exponential: 500ms}}}
       - - {every: {exponential: 1500ms}, for: 1s..2s, pause: {nodes: n8}}
+        - {at: 0s, link: {from: n8, to: n9, both: false, replay: 100%, age: {exponential: 300ms}}}
       - - {at: 0s, link: {from: servers, to: servers, reorder: 30%, window: 100ms, replay: 10%, age: {exponential: 500ms}}}
   parameters:
     cluster:

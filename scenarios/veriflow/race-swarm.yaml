@@ -13,7 +13,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 11
-    parameters: {controllers: 1, types: [a100], elect: false, renew: 300ms, lost: 1500ms, tolerance: 300ms, bookmark: 200ms, call_timeout: 250ms, grace: 100ms, backoff: 20ms, checkpoint_every: 100ms, age_max: 2s, preempt_wait: 500ms, retries: 6, flaky: 30%, ttl: 100ms}
+    parameters: {controllers: 1, types: [a100], elect: false, renew: 300ms, lost: 1500ms, tolerance: 300ms, bookmark: 200ms, call_timeout: 250ms, grace: 100ms, backoff: 20ms, checkpoint_every: 100ms, age_max: 2s, preempt_wait: 500ms, retries: 6, flaky: 30%, final: 10%, ttl: 100ms}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:
@@ -38,6 +38,12 @@ workload:
       - {at: 3950ms, client: technician, replug: [n8, 0]}
       - {at: 1500ms, client: accountant, quota: [research, 2]}
       - {at: 2500ms, client: accountant, quota: [research, 5]}
+      - {at: 200ms, client: server, claim: [n10, 3, 40000000000]}
+      - {at: 300ms, client: server, unclaim: claim/n10/3}
+      - {at: 400ms, client: server, claim: [n10, 3, 40000000000]}
+      - {at: 1200ms, client: server, unclaim: claim/n10/3}
+      - {at: 1300ms, client: server, claim: [n10, 3, 40000000000]}
+      - {at: 1900ms, client: server, unclaim: claim/n10/3}
 nemesis:
   every: {exponential: 2s}
   for: 5ms..1s
@@ -55,6 +61,7 @@ nemesis:
         - {at: 0s, link: {from: [n9, n11], to: n7, both: false, reorder: 50%, window: 500ms}}  # runtimes to the checkpoint server
         - {every: {exponential: 2s}, for: 5ms..30ms, crash: {nodes: n9}}
       - - {at: 0s, link: {from: [n4, n5, n6, n8, n10], to: [n2, n3], both: false, reorder: 30%, window: 1s, replay: 30%, age: {exponential: 500ms}}}  # all writers
+        - {at: 0s, link: {from: clients, to: [n2, n3], both: false, replay: 80%, age: {exponential: 500ms}}}
         - {every: {exponential: 1s}, for: 5ms..30ms, crash: {nodes: n9}}
   parameters:
     cluster:

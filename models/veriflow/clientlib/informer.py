@@ -16,12 +16,15 @@ from models.veriflow.events import Relisted
 from models.veriflow.messages import HISTORY_GONE, Ack, ListAll, Listed, Push, Watch
 from models.veriflow.objects import Change, Object, kind_of
 from models.veriflow.settings import Settings
+from models.veriflow.step_events import CacheUpdated
 from sim import MS, Actor, Refused, Timeout
 
 GAP_TIMEOUT = 60 * MS
 """How long to wait for a missing push before restarting the watch."""
 
 RELIST_BACKOFF = 50 * MS
+CHECKED_KINDS = ("Job", "Attempt", "Node")
+"""The kinds of object whose cached copies the checks compare with the store."""
 
 
 @dataclass(frozen=True)
@@ -133,6 +136,7 @@ class Informer:
         self._advance(listed.revision, listed.at)
         self.revision = listed.revision
         self._on_list()
+        self._emit_update()
 
     def should_cache(self, obj: Object) -> bool:  # noqa: ARG002
         """Return whether to cache a listed object. This is a hook for mutants (planted bugs)."""
@@ -182,6 +186,16 @@ class Informer:
             self._advance(push.revision, push.at)
         if self.on_push is not None:
             self.on_push(push)
+        if not push.changes or any(kind_of(change.object) in CHECKED_KINDS for change in push.changes):
+            self._emit_update()
+
+    def _emit_update(self) -> None:
+        checksums = tuple(
+            (kind, sum([obj.revision for obj in table.values()]))
+            for kind, table in self.objects.items()
+            if kind in CHECKED_KINDS
+        )
+        self._actor.emit(CacheUpdated(self.revision, self._selector.node, checksums), at_once=True)
 
     def _apply(self, change: Change) -> None:
         obj = change.object

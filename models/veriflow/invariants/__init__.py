@@ -4,13 +4,17 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from models.veriflow.invariants.base import ClusterCheck
+from models.veriflow.invariants.caches import CachesConsistent
 from models.veriflow.invariants.cluster_state import ClusterState
 from models.veriflow.invariants.devices import ExclusiveGpuUse, GangWhole, SuitableDevices
 from models.veriflow.invariants.evictions import VictimsLegal
 from models.veriflow.invariants.jobs import LegalState, OneJobPerKey, OnlyNewestAttemptWrites, RetryBudgetKept
 from models.veriflow.invariants.liveness import Liveness
 from models.veriflow.invariants.loops import MonotonicRevisions, Quiescence, TenantIsolation
+from models.veriflow.invariants.policies import DrainEvicts, JobsRetained, QueueOrder
 from models.veriflow.invariants.quotas import NoStarvation, QuotaExact, QuotaKept
+from models.veriflow.invariants.runtimes import RuntimeSafe
+from models.veriflow.invariants.store_commands import CommandsExact
 from models.veriflow.layout import layout_of
 from models.veriflow.settings import Settings
 from sim import Check, System
@@ -31,7 +35,7 @@ def _liveness(system: System[Settings]) -> Check:
 _INVARIANTS = (
     ExclusiveGpuUse, GangWhole, SuitableDevices, QuotaKept, QuotaExact, OneJobPerKey, LegalState,
     OnlyNewestAttemptWrites, RetryBudgetKept, VictimsLegal, NoStarvation, TenantIsolation, MonotonicRevisions,
-    Quiescence,
+    Quiescence, CommandsExact, CachesConsistent, RuntimeSafe, QueueOrder, DrainEvicts, JobsRetained,
 )  # fmt: skip
 CHECKS: Mapping[str, Callable[[System[Any]], Check]] = {
     **{check.name: _factory(check) for check in _INVARIANTS},

@@ -175,6 +175,13 @@ class ClusterState:
         cohort = self.queues[name].cohort
         return [queue for queue in self.queues.values() if queue.name == name or (cohort and queue.cohort == cohort)]
 
+    def quota_max(self, name: str, gpu_type: str) -> int:
+        """Return how many GPUs the queue could use if it borrowed as much as its cohort allows."""
+        queue = self.queues[name]
+        quota = queue.quota(gpu_type)
+        lenders = [other.quota(gpu_type) for other in self.cohort_of(name) if other is not queue]
+        return quota.nominal + min(quota.borrow, sum(min(lender.lend, lender.nominal) for lender in lenders))
+
     def dominant_share(self, queue: Queue, extra_gpus: dict[str, int], *, borrowed_only: bool) -> Fraction | float:
         """Return the queue's weighted dominant share if it also had `extra_gpus`. Weight 0 gives infinity."""
         capacity: Counter[str] = Counter()

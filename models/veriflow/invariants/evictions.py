@@ -53,6 +53,7 @@ class VictimsLegal(ClusterCheck):
             if before is None:
                 self._nominations[name], self.judged = emitted, True
                 self._check_useful(emitted, job)
+                self._check_unreserved(emitted, job)
         elif before is not None:
             del self._nominations[name]
             self._waits.append((before, emitted.t_ns))
@@ -68,6 +69,11 @@ class VictimsLegal(ClusterCheck):
                 if name != job and (row.node, row.device) in nomination.event.job.nominated:
                     detail = f"{job} was bound to device {row.device} of {row.node}, which is reserved for {name}"
                     self.fail(emitted, "stolen-device", detail, nomination)
+
+    def _check_unreserved(self, emitted: Emitted, job: Job) -> None:
+        for name, nomination in self._nominations.items():
+            if name != job.name and not set(job.nominated).isdisjoint(nomination.event.job.nominated):
+                self.fail(emitted, "reserved-twice", f"{job.name} reserved a device of {name}", nomination)
 
     def _check_useful(self, emitted: Emitted, job: Job) -> None:
         """Check that the job would fit without its victims. Ignore recent binds, which the scheduler might not see."""
@@ -104,6 +110,8 @@ class VictimsLegal(ClusterCheck):
         eviction = f"{event.victim} was evicted for {event.preemptor}"
         if preemptor is None or preemptor.state not in ("QUEUED", "ADMITTED"):
             self.fail(emitted, "not-waiting", f"{eviction}, which is not waiting", last_write)
+        elif event.victim not in preemptor.victims:
+            self.fail(emitted, "unplanned", f"{eviction}, which does not plan to evict it", last_write)
         elif not self._is_legal(preemptor, cluster.jobs[event.victim]):
             self.fail(emitted, "illegal", f"{eviction} of {preemptor.spec.queue}, against the rules", last_write)
         evictions = self._evictions.setdefault((event.victim, event.preemptor), [])

@@ -10,7 +10,7 @@ from models.veriflow.api import spec_digest
 from models.veriflow.invariants.base import ClusterCheck, sees_deduplicated
 from models.veriflow.invariants.cluster_state import TERMINAL, ClusterState
 from models.veriflow.invariants.transitions import Problems, attempt_problems, job_problems, node_problems
-from models.veriflow.messages import STOPPED_CODE
+from models.veriflow.messages import OK_CODE, PERMANENT_ERROR_CODE, STOPPED_CODE
 from models.veriflow.objects import Job
 from models.veriflow.settings import Settings
 from sim import Emitted, RunRecord
@@ -262,8 +262,14 @@ class OnlyNewestAttemptWrites(ClusterCheck):
 
     @sees(e.Fenced)
     def fenced(self, emitted: Emitted[e.Fenced]) -> None:
-        if self._is_new_entry(emitted.event.serial) and emitted.event.attempt > self._token(emitted.event.job):
-            self._fences[emitted.event.job] = emitted
+        event = emitted.event
+        if not self._is_new_entry(event.serial):
+            return
+        if event.attempt < (token := self._token(event.job)):
+            detail = f"the fencing token of job {event.job} went back from {token} to {event.attempt}"
+            self.fail(emitted, "token-went-back", detail, self._fences[event.job])
+        else:
+            self._fences[event.job] = emitted
 
     @sees(e.CheckpointTaken)
     def checkpoint_taken(self, emitted: Emitted[e.CheckpointTaken]) -> None:
@@ -350,6 +356,11 @@ class RetryBudgetKept(ClusterCheck):
             if len(failures) > 1 + retries:
                 detail = f"{len(failures)} attempts of {attempt.job} failed, but only {retries} retries are allowed"
                 self.fail(emitted, "too-many-retries", detail, *failures)
+            job = self.cluster.jobs_by_uid[attempt.job_uid]
+            is_permanent = {member.code for member in attempt.members} - {OK_CODE} == {PERMANENT_ERROR_CODE}
+            # A controller with a stale cache can fail the attempt for a start that took too long.
+            if is_permanent and (attempt.state, job.state) == ("FAILED", "BACKOFF") and "in time" not in job.reason:
+                self.fail(emitted, "permanent-error-retried", f"{attempt.job} is retried after a permanent error")
 
     @sees_deduplicated(e.JobState)
     def job_written(self, emitted: Emitted[e.JobState]) -> None:

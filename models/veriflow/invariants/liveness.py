@@ -157,14 +157,9 @@ class Liveness(LivenessCheck, ClusterCheck):
             and not node.cordoned
             and not self._is_down(node.name, record)
         ]
-        return spec.members * spec.gpus <= self._quota_max(spec.queue, spec.gpu_type) and gang_fits(spec, device_counts)
-
-    def _quota_max(self, name: str, gpu_type: str) -> int:
-        """Return how many GPUs the queue could use if it borrowed as much as its cohort allows."""
-        queue = self.cluster.queues[name]
-        quota = queue.quota(gpu_type)
-        lenders = [other.quota(gpu_type) for other in self.cluster.cohort_of(name) if other is not queue]
-        return quota.nominal + min(quota.borrow, sum(min(lender.lend, lender.nominal) for lender in lenders))
+        return spec.members * spec.gpus <= self.cluster.quota_max(spec.queue, spec.gpu_type) and gang_fits(
+            spec, device_counts
+        )
 
     def _available_devices(self, node: Node) -> int:
         """Count the working GPUs that jobs can use. An allocation (row) with a `size` does not belong to a job."""

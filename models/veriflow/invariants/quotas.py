@@ -8,6 +8,7 @@ from models.veriflow.invariants.base import ClusterCheck, sees_deduplicated
 from models.veriflow.invariants.cluster_state import ClusterState
 from models.veriflow.objects import Job, Queue
 from models.veriflow.settings import Settings
+from models.veriflow.step_events import CacheUpdated
 from sim import Emitted, RunRecord, format_ns
 from sim.invariants import sees
 
@@ -105,18 +106,18 @@ class NoStarvation(ClusterCheck):
 
     @sees_deduplicated(e.JobState, e.NodeState, e.QueueSet)
     def demand_changed(self, emitted: Emitted[e.JobState | e.NodeState | e.QueueSet]) -> None:
-        self._judge(emitted.t_ns, emitted.event.job if isinstance(emitted.event, e.JobState) else None)
         self._last_change_ns, self._period_checked = emitted.t_ns, False
         if (
             isinstance(emitted.event, e.JobState) and not emitted.event.before
         ):  # a new job may reuse the name of an aged one
             self._aged.pop(emitted.event.job.name, None)
 
-    @sees(e.Reconciled, e.CheckpointTaken)
-    def time_passed(self, emitted: Emitted[e.Reconciled | e.CheckpointTaken]) -> None:
-        self._judge(emitted.t_ns, None)
+    @sees(e.Reconciled, e.CheckpointTaken, CacheUpdated)
+    def time_passed(self, emitted: Emitted) -> None:
+        """Judge between changes, because the state after a change says nothing about the period before it."""
+        self._judge(emitted.t_ns)
 
-    def _judge(self, t_ns: int, changed: Job | None) -> None:
+    def _judge(self, t_ns: int) -> None:
         """Look for a starved job, once in each long period without changes."""
         if self._period_checked or t_ns - self._last_change_ns <= self._steady_ns_min:
             return
@@ -128,13 +129,22 @@ class NoStarvation(ClusterCheck):
             spec = job.spec
             if any(other.uid < job.uid and other.spec.gpu_type == spec.gpu_type for other in aged_jobs):
                 continue
-            if spec.gpus > 1 or spec.one_node or (changed is not None and changed.name == job.name):
+            if spec.gpus > 1 or spec.one_node or self._waits_in_strict_order(job, waiting):
                 continue
             why = self._starvation_reason(job)
             if why and self._are_nodes_healthy(job):
                 detail = f"{job.name} of {spec.queue} waits while {why}"
                 self._starved.append((self._last_change_ns, t_ns, detail, cluster.last_job_write[job.uid]))
                 return
+
+    def _waits_in_strict_order(self, job: Job, waiting: list[Job]) -> bool:
+        """With `order: strict`, a job must wait for the jobs ahead of it in its queue, even if they do not fit."""
+        return self.settings.order == "strict" and any(
+            other.spec.queue == job.spec.queue
+            and (other.name in self._aged or (-other.spec.priority, other.uid) < (-job.spec.priority, job.uid))
+            for other in waiting
+            if other is not job
+        )
 
     def _are_nodes_healthy(self, job: Job) -> bool:
         nodes = [node for node in self.cluster.nodes.values() if node.gpu_type == job.spec.gpu_type]

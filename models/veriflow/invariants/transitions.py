@@ -30,6 +30,8 @@ def job_problems(before: Job, job: Job) -> Problems:
         yield "unrequested-cancel", "was canceled without a request"
     if job.cancel < before.cancel or job.deleted < before.deleted or job.failures < before.failures:
         yield "lost-update", "lost a cancellation, a deletion or a failure that was already stored"
+    if job.failures - before.failures != (entered in ("BACKOFF", "FAILED")):
+        yield "failure-count", f"went from {before.failures} to {job.failures} failures, and is {job.state}"
     if entered == "FAILED" and not job.spec.final and job.failures <= job.spec.retries_max:
         yield "retries-left", f"was given up after {job.failures} failures, but may retry {job.spec.retries_max} times"
     if (job.nominated or job.victims) and job.state not in ("QUEUED", "ADMITTED"):

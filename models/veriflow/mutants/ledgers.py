@@ -223,3 +223,19 @@ class EvictsInCircles(EvictionRules):
     @override
     def would_close_cycle(self, jobs: Mapping[str, Job], preemptor: Job, victim: Job) -> bool:
         return False
+
+
+@MUTANTS.add(
+    "evicts-again",
+    replaces="victims",
+    breaks="victims-legal",
+    source="an earlier version of this model",
+    scenario="mutants/eviction-relay",
+    seeds=FAULT_FREE_SEEDS,
+)
+class EvictsAgain(EvictionRules):
+    """Lets an evicted job evict the same victim again, so waiting jobs take turns in a cycle of evictions."""
+
+    @override
+    def is_repeated(self, preemptor: Job, victim: Job) -> bool:
+        return False

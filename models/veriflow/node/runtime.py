@@ -15,6 +15,7 @@ from models.veriflow.events import DevicesMissing, EpochBegan, ProcessStarted, P
 from models.veriflow.layout import ServerLayout
 from models.veriflow.objects import JobSpec
 from models.veriflow.settings import Settings
+from models.veriflow.step_events import DeviceSwitched, DiskReplaced, RuntimeReset
 from sim import MS, Actor, Caller, Message, Refused, Timeout, on
 from sim.deprecation import renamed_arguments
 from sim.retries import RetryingClient
@@ -109,6 +110,8 @@ class Runtime(Actor):
         failed = self.disk.load(FailedDevices)
         self.missing = () if failed is None else failed.devices
         self._raise_epoch(above=0)
+        if self.disk.replacements:
+            self.emit(DiskReplaced(self.agent), at_once=True)
         self.emit(DevicesMissing(self.agent, self.missing))
         self.when_durable(self._notify_agent)
 
@@ -224,6 +227,7 @@ class Runtime(Actor):
         """Kill all processes and begin a new epoch. The store demands a reset after it has declared the node lost."""
         if request.above < self.epoch:
             return self.table()  # a late duplicate, aimed at an earlier epoch
+        self.emit(RuntimeReset(self.agent, request.above), at_once=True)
         for process in list(self.processes.values()):
             self.end(process, m.STOPPED_CODE)
         self.processes.clear()
@@ -234,6 +238,7 @@ class Runtime(Actor):
     @on(m.Unplug)
     def unplug(self, _: str, message: m.Unplug) -> None:
         """Make a device fail, or restore it if `message.back` is true."""
+        self.emit(DeviceSwitched(self.agent, message.device, failed=not message.back), at_once=True)
         kept = [device for device in self.missing if device != message.device]
         self.missing = tuple(sorted(kept if message.back else [*kept, message.device]))
         self.disk.save(FailedDevices(self.missing))

@@ -5,7 +5,8 @@ Each queue owns a nominal quota of GPUs. The queues of a cohort may borrow each 
 Together these rules can form a cycle (Kueue #14543). First, a job of queue A reclaims A's quota from queue B. Next, a
 larger job of A evicts that job by priority, and borrows. Then B evicts the larger job by fair share. One more rule
 breaks the cycle, and applies to any job that would borrow. Such a job may not evict its own preemptor, that preemptor's
-preemptor, and so on.
+preemptor, and so on. Once it has been evicted, it may not evict the same victim again either, because the waiting jobs
+of B could take turns in the cycle.
 """
 
 from collections.abc import Mapping
@@ -62,7 +63,9 @@ class EvictionRules:
         return self._is_fairer(FairShare(self._share, capacity, queues), usage, preemptor, victim, extra_gpus)
 
     def would_close_cycle(self, jobs: Mapping[str, Job], preemptor: Job, victim: Job) -> bool:
-        """Return whether the chain of `evicted_by` leads from the preemptor to the victim."""
+        """Return whether the eviction repeats one, or the chain of `evicted_by` leads from preemptor to victim."""
+        if self.is_repeated(preemptor, victim):
+            return True
         visited: dict[str, None] = {}
         name = preemptor.evicted_by
         while name in jobs and name not in visited:
@@ -71,6 +74,10 @@ class EvictionRules:
             visited[name] = None
             name = jobs[name].evicted_by
         return False
+
+    def is_repeated(self, preemptor: Job, victim: Job) -> bool:
+        """Return whether the preemptor has evicted this victim before, and has been evicted itself."""
+        return victim.evicted_by == preemptor.name and bool(preemptor.evicted_by)
 
     def is_protected(self, victim: Job, preemptor: Job) -> bool:
         """Protect a job that was admitted after a long wait (`elder`) from younger jobs, so it cannot starve."""

@@ -17,6 +17,7 @@ from models.veriflow.commands import Admit, Bind, Command, Finish, Reply, Update
 from models.veriflow.events import BindRefused, JobAged
 from models.veriflow.objects import ADMITTED, EVICTED, HOLDS_QUOTA, QUEUED, SUCCEEDED, Job, Member, Object
 from models.veriflow.scheduling.picking import Pick
+from models.veriflow.step_events import JobPicked
 from models.veriflow.storage.admission import replace_state
 from models.veriflow.storage.finishing import ILLEGAL_VICTIM
 from sim import MS, Refused, Timeout
@@ -140,6 +141,7 @@ class Scheduler(ControlLoop):
     async def _begin(self, pick: Pick, now: int) -> None:
         job = pick.job
         self.jobs_begun[job.name] = None
+        self.emit(JobPicked(job.uid, self.informer.revision), at_once=True)
         if pick.plan is None:
             self._policy.before_admit(job)
             reply = await self.write(job.name, Admit(job.name, job.uid))

@@ -13,6 +13,7 @@ from models.veriflow.events import StaleReport
 from models.veriflow.layout import ServerLayout, nodes_of, queues_of
 from models.veriflow.objects import KINDS, Node, Object, Queue, kind_of
 from models.veriflow.settings import Settings
+from models.veriflow.step_events import CommandExecuted, SnapshotRestored, SnapshotTaken
 from models.veriflow.storage.machine import Machine
 from models.veriflow.storage.record_log import RecordLog
 from models.veriflow.storage.watch import Watches, is_visible_to_node
@@ -41,6 +42,7 @@ class Store(Actor):
         if snapshot is not None:
             self.machine.restore(snapshot)
             self._watches.log.reset(self.machine.tables.revision)
+            self.emit(SnapshotRestored(self.machine.digest()))
         for record in records:
             self.machine.act(record)
             self._emit_events()
@@ -56,10 +58,14 @@ class Store(Actor):
 
     def _execute(self, command: Command, by: str) -> Reply:
         record = Record(self._clock_ns(), by, command)
-        self._log.append(record, self.machine.tables.count, self.machine.snapshot)
+        self._log.append(record, self.machine.tables.count, self._snapshot)
         reply = self.machine.act(record)
         self._emit_events()
         return reply
+
+    def _snapshot(self) -> bytes:
+        self.emit(SnapshotTaken(self.machine.digest()), at_once=True)
+        return self.machine.snapshot()
 
     def _clock_ns(self) -> int:
         return self._clock_at_start + self.monotonic() - self._started_at
@@ -86,6 +92,8 @@ class Store(Actor):
     def _serve(self, command: Command, by: str) -> Reply:
         reply = self._execute(command, by)
         changes = self.machine.written.changes
+        written = tuple((kind_of(change.object), change.object.uid) for change in changes)
+        self.emit(CommandExecuted(command, reply.ok, reply.reason, written))
         if changes:
             self._watches.publish(changes, reply.revision, reply.at)
         if reply.reason == OUTDATED and isinstance(command, (Finish, Report)):

@@ -13,6 +13,7 @@ from models.veriflow.invariants.quotas import NoStarvation
 from models.veriflow.landmarks import _reclaimed
 from models.veriflow.objects import ADMITTED, BACKOFF, QUEUED, RUNNING, SUCCEEDED, Job
 from models.veriflow.settings import Settings
+from models.veriflow.step_events import CacheUpdated
 from sim import SECOND, Emitted, Event, RunRecord
 from sim.checks import History
 from tests.models.veriflow.boards import job, node, queue
@@ -136,6 +137,7 @@ def borrowed_from(*, elder: str = "", by_elder: bool = False) -> str:
     report_serial.job(1, job("wish", 1, 1, uid=20, in_queue="own"), QUEUED)
     if elder:
         report_serial.emit(2, e.JobAged(elder))
+    report_serial.emit(39, CacheUpdated(0, "", ()))  # a bookmark
     report_serial.job(40, job("late", 1, 1, uid=30), QUEUED)
     return report_serial.verdict(200)
 
