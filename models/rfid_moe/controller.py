@@ -16,6 +16,7 @@ from models.rfid_moe.images import StoredWeights
 from models.rfid_moe.parts import Parts
 from models.rfid_moe.settings import Settings
 from models.rfid_moe.shards import FULL, READY, SHADOW, STAGING_BUFFER, Copy, PlacementMap, Row
+from models.rfid_moe.step_events import ControllerStarted
 from sim import MS, SECOND, Actor, Refused, Timeout, on
 
 MAP_RESEND_INTERVAL = 500 * MS
@@ -56,6 +57,7 @@ class Controller(Actor):
         self._decay_timer.reset(SECOND)
         self._tick = self.timer(self.tick)
         self._tick.reset(self.random.between(1, settings.tick))
+        self.emit(ControllerStarted())
 
     # Messages
 

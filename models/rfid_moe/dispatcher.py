@@ -12,6 +12,7 @@ from models.rfid_moe.serving.dispatch import DispatchHost, RequestInProgress, To
 from models.rfid_moe.serving.fallbacks import FAILED
 from models.rfid_moe.serving.routing_table import RoutingTable
 from models.rfid_moe.settings import Settings
+from models.rfid_moe.step_events import RequestAccepted
 from sim import SECOND, Caller, on
 from sim.deprecation import Renamed, renamed_arguments
 
@@ -74,6 +75,7 @@ class Dispatcher(DispatchHost):
                 active.callers.append(caller)
                 return
         self._active.append(RequestInProgress(caller, generate))
+        self.emit(RequestAccepted(generate.request, generate.tokens))
         if not self._is_working:
             self._is_working = True
             self.spawn(self._work())

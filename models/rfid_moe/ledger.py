@@ -18,6 +18,7 @@ from models.rfid_moe import messages as m
 from models.rfid_moe.events import ClaimGranted, ClaimReleased, MapChanged, ReservationHandled, TokenAccepted, VramUsage
 from models.rfid_moe.settings import Settings
 from models.rfid_moe.shards import PlacementMap, Row
+from models.rfid_moe.step_events import ClaimRequested, LeaseGranted
 from sim import Actor, Caller, Message, on
 
 LEADER_LEASE = "placement"
@@ -136,6 +137,7 @@ class VramLedger(Actor):
             self.refuse(caller, "another leads")
             return None
         self.emit(TokenAccepted(lease.token))
+        self.emit(LeaseGranted(caller.source, lease.token, self.monotonic()))
         rows = tuple(self._rows.values())
         return m.Elected(lease.token, self._map, rows, self._externally_claimed(), self._release)
 
@@ -144,6 +146,7 @@ class VramLedger(Actor):
         if self._leases.renew(LEADER_LEASE, renew.token, self.monotonic(), self._settings.lease) is None:
             self.refuse(caller, "the lease is over")
             return None
+        self.emit(LeaseGranted(caller.source, renew.token, self.monotonic()))
         return m.Renewed(self._externally_claimed())
 
     @on(m.Commit)
@@ -203,6 +206,7 @@ class VramLedger(Actor):
     def publish(self, caller: Caller, publish: m.Publish) -> m.Done | None:
         if not self._check_lease(caller, publish.token):
             return None
+        self.emit(TokenAccepted(publish.token))
         if publish.release > self._release:
             self._write(Published(publish.release))
         return m.Done()
@@ -228,6 +232,7 @@ class VramLedger(Actor):
         """
         claim = self._last_claim + 1 if claim is None else claim
         self.record_claim(ExternalClaim(claim, node, size))
+        self.emit(ClaimRequested(claim, node, size))
         self._grant_waiting(node)
         self._emit_usage(node)
         return claim

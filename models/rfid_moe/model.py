@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import NamedTuple
 
-from models.rfid_moe import events
+from models.rfid_moe import events, step_events
 from models.rfid_moe.aliases import ALIASES
 from models.rfid_moe.client import Client
 from models.rfid_moe.compression.releases import Infeasible, RankAllocator, release_of
@@ -143,7 +143,7 @@ MODEL = Model(
     parameters=Settings,
     verbs={"ask": 0},  # the workload's only operation, with its number of arguments
     validate=validate,
-    events=[events],
+    events=[events, step_events],
     aliases=ALIASES,
     checks=CHECKS,
     landmarks=LANDMARKS,  # situations that a scenario can require a run to reach

@@ -146,6 +146,8 @@ class ExpertNode(ShardHost):
         if shard is None and drain.row not in self.shards.forbidden_rows:
             self.emit(LoadCancelled(drain.row))
         self.shards.forbid_loading(drain.row)
+        if shard is not None and self.shards.is_buffer_in_use(shard):
+            return  # the controller repeats the command
         if shard is None:
             self.send(source, ShardUnloaded(self.epoch, drain.row))
         elif shard.state == LOADING or shard.row.kind == STAGING_BUFFER:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from models.rfid_moe.moe.bank import Matrix
-from models.rfid_moe.shards import ABSENT, DRAINING, FULL, READY, Row
+from models.rfid_moe.shards import ABSENT, DRAINING, FULL, READY, STAGING_BUFFER, Row
 
 
 @dataclass(slots=True, eq=False)
@@ -36,6 +36,10 @@ class ShardTable:
     def forbid_loading(self, row: int) -> None:
         """Call this on a command to unload a shard. The command to load that shard might still be in the network."""
         self.forbidden_rows[row] = None
+
+    def is_buffer_in_use(self, shard: ResidentShard) -> bool:
+        """Return whether the shard is the staging buffer, and tokens still wait for the expert in it."""
+        return shard.row.kind == STAGING_BUFFER and self.staged is not None and self.staged.queued > 0
 
     def remove(self, shard: ResidentShard) -> None:
         self.resident.pop(shard.row.number, None)

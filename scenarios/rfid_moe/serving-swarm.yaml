@@ -19,6 +19,7 @@ faults:
   - {every: {exponential: 1s}, for: 5ms..50ms, crash: {nodes: "role:hottest"}}
   - {at: 0s, link: {from: "role:expert", to: "role:dispatcher", both: false, latency: 30ms, replay: 100%, age: {exponential: 1s}}}
   - {at: 0s, straggle: {from: "role:expert", to: "role:dispatcher", share: 50%, max_delay: 1s}}
+  - {at: 0s, link: {from: clients, to: "role:dispatcher", both: false, duplicate: 10%}}
 nemesis:
   every: {exponential: 800ms}
   for: 5ms..500ms

@@ -2,11 +2,14 @@
 
 from collections.abc import Callable, Mapping
 
+from models.rfid_moe.invariants.claims import ClaimsServed
+from models.rfid_moe.invariants.leadership import OneLeader
 from models.rfid_moe.invariants.lifecycle import Fencing, ShardLifecycle
 from models.rfid_moe.invariants.liveness import Balanced, Liveness
 from models.rfid_moe.invariants.memory import BudgetExact, VramKept
 from models.rfid_moe.invariants.placement import CopiesApart, MapForward, NoCoverageGap, OneVersion
 from models.rfid_moe.invariants.replies import RepliesMatched
+from models.rfid_moe.invariants.serving import ComputesOnLoaded, FallbacksInOrder, RequestsWhole
 from models.rfid_moe.invariants.sums import BoundHolds, NoSilentLoss, TokensConserved, WeightsSum
 from models.rfid_moe.settings import Settings
 from sim import Check, System
@@ -27,4 +30,9 @@ CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "fencing": lambda _: Fencing(),
     "shard-lifecycle": lambda _: ShardLifecycle(),
     "replies-matched": lambda _: RepliesMatched(),
+    "one-leader": lambda system: OneLeader(system.parameters),
+    "claims-served": lambda system: ClaimsServed(system.parameters),
+    "requests-whole": lambda system: RequestsWhole(system.parameters),
+    "computes-on-loaded": lambda _: ComputesOnLoaded(),
+    "fallbacks-in-order": lambda system: FallbacksInOrder(system.parameters),
 }

@@ -21,7 +21,7 @@ from models.rfid_moe.images import ShardLoader
 from models.rfid_moe.ledger import ExternalClaim, RowsReserved, VramLedger
 from models.rfid_moe.mutants.catalogue import COMMON, MUTANTS, PUBLISHED_RULE
 from models.rfid_moe.shards import Row
-from models.rfid_moe.vram import ShardTable
+from models.rfid_moe.vram import ResidentShard, ShardTable
 from sim import Actor
 
 
@@ -229,3 +229,19 @@ class NoTombstone(ShardTable):
     def forbid_loading(self, row: int) -> None:
         if row in self.resident:
             super().forbid_loading(row)
+
+
+@MUTANTS.add(
+    "frees-busy-buffer",
+    replaces="shards",
+    breaks="computes-on-loaded",
+    source=COMMON,
+    scenario="mutants/busy-buffer",
+    seeds=10,
+)
+class FreesBusyBuffer(ShardTable):
+    """Frees the staging buffer although tokens still wait for the expert in it."""
+
+    @override
+    def is_buffer_in_use(self, shard: ResidentShard) -> bool:
+        return False

@@ -1,0 +1,69 @@
+"""Checks that a mixture-of-experts cluster gives other workloads the VRAM that they claim."""
+
+from models.rfid_moe.events import ClaimGranted, ClaimReleased, VramUsage
+from models.rfid_moe.settings import Settings
+from models.rfid_moe.step_events import ClaimRequested
+from sim import Emitted, RunRecord, format_ns
+from sim.invariants import Invariant, node_and_time, sees
+
+
+class ClaimsServed(Invariant):
+    """The ledger grants a claim as soon as it fits, and reserves no memory for shards while a claim needs it.
+
+    If a node has one claim and no other fault interferes, the controller frees the memory in time.
+    """
+
+    name = "claims-served"
+    claim = "every claim of another workload was granted as soon as possible"
+    events_under_test = (ClaimRequested,)
+
+    def __init__(self, settings: Settings) -> None:
+        self._within_ns = settings.service_within
+        self._waiting: dict[int, Emitted[ClaimRequested]] = {}
+        self._nodes: dict[int, str] = {}  # the node of each claim that is not released
+        self._released: set[int] = set()
+        self._contended: set[int] = set()
+        self._waits: list[tuple[Emitted[ClaimRequested], int]] = []
+        self._usage: dict[str, Emitted[VramUsage]] = {}
+
+    @sees(ClaimRequested)
+    def on_request(self, emitted: Emitted[ClaimRequested]) -> None:
+        event = emitted.event
+        if event.claim in self._released:  # the event waits for the disk, so it can come late
+            return
+        if others := [claim for claim, node in self._nodes.items() if node == event.of]:
+            self._contended.update((event.claim, *others))
+        self._waiting[event.claim], self._nodes[event.claim] = emitted, event.of
+
+    @sees(ClaimGranted, ClaimReleased)
+    def on_wait_ended(self, emitted: Emitted[ClaimGranted | ClaimReleased]) -> None:
+        claim = emitted.event.claim
+        if request := self._waiting.pop(claim, None):
+            self._waits.append((request, emitted.t_ns))
+        if isinstance(emitted.event, ClaimReleased):
+            self._released.add(claim)
+            self._nodes.pop(claim, None)
+
+    @sees(VramUsage)
+    def on_usage(self, emitted: Emitted[VramUsage]) -> None:
+        event = emitted.event
+        last, self._usage[event.of] = self._usage.get(event.of, emitted), emitted
+        has_reserved = last.incarnation == emitted.incarnation and event.rows > last.event.rows
+        for request in self._waiting.values():
+            if request.event.of != event.of:
+                continue
+            subject = f"claim {request.event.claim} waits for {event.of} ({node_and_time(emitted)})"
+            if event.rows + event.claimed + request.event.size <= event.total:
+                self.report_violation(emitted, f"{subject}, although it fits", request, variant="not-granted")
+            elif has_reserved:
+                self.report_violation(emitted, f"{subject}, but a shard got the memory", request, variant="overtaken")
+
+    def at_end(self, record: RunRecord) -> None:
+        for request, until_ns in [*self._waits, *((request, record.end_ns) for request in self._waiting.values())]:
+            due = request.t_ns + self._within_ns
+            # A claim is itself a fault: a call that targets the ledger.
+            others = [fault for fault in record.faults if fault.kind != "call" or request.node not in fault.targets]
+            is_disturbed = any(fault.since_ns <= due for fault in others)
+            if until_ns > due and not is_disturbed and request.event.claim not in self._contended:
+                detail = f"claim {request.event.claim} on {request.event.of} was not granted by {format_ns(due)}"
+                self.report_violation(due, detail, request, variant="starved")

@@ -1,0 +1,81 @@
+"""Checks the leader lease of a mixture-of-experts cluster, and what a new leader takes over from the last one."""
+
+from models.rfid_moe.events import LayerCompressed, LeaderElected, MapChanged
+from models.rfid_moe.settings import Settings
+from models.rfid_moe.step_events import ControllerStarted, LeaseGranted
+from sim import Emitted, RunRecord
+from sim.invariants import Invariant, node_and_time, sees
+
+DRIFT_PERCENT = 10
+"""How much faster than real time a healthy clock may run."""
+
+
+class OneLeader(Invariant):
+    """The ledger grants the lease to another controller only after it has expired, even across its own restarts.
+
+    A new leader continues with the published release. It keeps a node in the map until that node could have timed out.
+    """
+
+    name = "one-leader"
+    claim = "no two leases overlapped, and every leader continued from the state of the last"
+    events_under_test = (LeaseGranted,)
+
+    def __init__(self, settings: Settings) -> None:
+        self._settings = settings
+        self._lease: Emitted[LeaseGranted] | None = None
+        self._starts: dict[str, Emitted] = {}
+        self._leader_start: Emitted | None = None
+        self._newest_token = 0
+        self._alive: set[str] = set()
+        self._published: dict[tuple[int, int], Emitted] = {}
+        self._early: list[tuple[Emitted, str, Emitted, str]] = []  # a fault of the earlier event's clock excuses each
+
+    @sees(LeaseGranted)
+    def on_lease(self, emitted: Emitted[LeaseGranted]) -> None:
+        event, last, self._lease = emitted.event, self._lease, emitted
+        if last is None:
+            return
+        if event.token < last.event.token:
+            detail = f"{node_and_time(emitted)} renewed token {event.token} after token {last.event.token}"
+            self.report_violation(emitted, detail, last, variant="old-lease")
+        elif event.holder != last.event.holder:
+            detail = f"{node_and_time(emitted)} made {event.holder} the leader while {last.event.holder} held the lease"
+            if emitted.incarnation != last.incarnation:
+                if _is_shorter(emitted.t_ns - last.t_ns, self._settings.lease):
+                    self._early.append((emitted, detail, last, "overlap"))
+            elif event.at - last.event.at < self._settings.lease:
+                self.report_violation(emitted, detail, last, variant="overlap")
+
+    @sees(LayerCompressed)
+    def on_release(self, emitted: Emitted[LayerCompressed]) -> None:
+        first = self._published.setdefault((emitted.event.release, emitted.event.layer), emitted)
+        if first is not emitted:
+            detail = f"{node_and_time(emitted)} rolled out release {emitted.event.release} a second time"
+            self.report_violation(emitted, detail, first, variant="release-repeated")
+
+    @sees(ControllerStarted)
+    def on_start(self, emitted: Emitted[ControllerStarted]) -> None:
+        self._starts[emitted.node] = emitted
+
+    @sees(LeaderElected)
+    def on_election(self, emitted: Emitted[LeaderElected]) -> None:
+        if emitted.event.token > self._newest_token:
+            self._newest_token, self._leader_start = emitted.event.token, self._starts[emitted.node]
+
+    @sees(MapChanged)
+    def on_map(self, emitted: Emitted[MapChanged]) -> None:
+        alive, start = {node for node, _ in emitted.event.map.alive}, self._leader_start
+        dropped, self._alive = self._alive - alive, alive
+        if dropped and start and _is_shorter(emitted.t_ns - start.t_ns, self._settings.dead_after):
+            detail = f"map {emitted.event.map.version} drops {min(dropped)} just after {node_and_time(start)} started"
+            self._early.append((emitted, detail, start, "dropped-early"))
+
+    def at_end(self, record: RunRecord) -> None:
+        for emitted, detail, earlier, variant in self._early:
+            clock_faults = [fault for fault in record.faults if fault.kind == "clock" and earlier.node in fault.targets]
+            if not any(fault.covers(earlier.t_ns, emitted.t_ns) for fault in clock_faults):
+                self.report_violation(emitted, detail, earlier, variant=variant)
+
+
+def _is_shorter(elapsed_ns: int, timeout_ns: int) -> bool:
+    return elapsed_ns * 100 < timeout_ns * (100 - DRIFT_PERCENT)
