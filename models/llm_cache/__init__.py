@@ -11,6 +11,7 @@ from models.llm_cache.engine import Engine, Identity
 from models.llm_cache.events import (
     AnswerCompleted,
     Asked,
+    CacheLost,
     Delivered,
     Ended,
     EngineStarted,
@@ -50,6 +51,7 @@ __all__ = [
     "AskHello",
     "AskInventory",
     "Asked",
+    "CacheLost",
     "Cancel",
     "Chunk",
     "Delivered",

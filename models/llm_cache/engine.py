@@ -56,6 +56,8 @@ class Engine(Actor):
         self.outbox = Outbox(self, self.settings.resend)
         self._slowdown = 1
         self.begin_epoch(Identity(self._parts.epochs().after(saved.epoch, self), saved.version))
+        if self.disk.replacements:
+            self.emit(events.DiskReplaced(), at_once=True)
 
     def begin_epoch(self, identity: Identity) -> None:
         """Start with an empty cache and tell the routers. The message leaves only after the new epoch is durable."""
@@ -147,6 +149,7 @@ class Engine(Actor):
     @on(Cancel)
     def cancel(self, source: str, cancel: Cancel) -> None:  # noqa: ARG002
         """Abort the attempt. A `Run` message that arrives after the cancellation starts nothing."""
+        self.emit(events.CancelReceived(cancel.attempt))
         self.outbox.mark_seen(cancel.attempt)
         seq = self.scheduler.find(cancel.attempt)
         if seq is not None:
@@ -165,6 +168,7 @@ class Engine(Actor):
 
     @on(DoneAck)
     def on_done_ack(self, source: str, ack: DoneAck) -> None:  # noqa: ARG002
+        self.emit(events.ResultAcknowledged(ack.attempt))
         self.outbox.acknowledge(ack.attempt)
         self.finished.pop(ack.attempt, None)
 
@@ -174,6 +178,7 @@ class Engine(Actor):
 
         If the router knows a higher epoch, this engine has lost its disk. The engine then begins a still higher epoch.
         """
+        self.emit(events.HelloRequested(source, request.term))
         # A router's `term` is the number of times that it has started.
         if request.term > self._router_start_counts.get(source, 0):
             self._router_start_counts[source] = request.term
@@ -206,6 +211,7 @@ class Engine(Actor):
 
     def start_draining(self) -> None:
         """Reject queued attempts, and give running attempts the time `settings.drain` to finish."""
+        self.emit(events.DrainBegan(self.next_version))
         self.draining = True
         self._drain_timer.reset(self.settings.drain)
         for seq in list(self.scheduler.queue):

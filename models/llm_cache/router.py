@@ -81,10 +81,13 @@ class Router(Actor):
             log = self.log
             self.emit(events.IndexRecovered(log.record_count, log.digest, self.recovery.entries, log.torn))
         self.rollout = Rollout(self, self.disk.load(RolloutPlan))
+        self.emit(events.RolloutPlanned(self.rollout.plan.version if self.rollout.plan else 0))
         self._watch = self.timer(self.watch)
         self._watch.reset(self.settings.load_every)
         for name in self._engines:
             self.send(name, AskHello(self.start_count))
+        if self.disk.replacements:
+            self.emit(events.DiskReplaced(), at_once=True)
 
     def watch(self) -> None:
         """Periodically fail over from dead engines and advance the rollout."""
@@ -113,6 +116,7 @@ class Router(Actor):
         if self.rollout.plan is None or message.version > self.rollout.plan.version:
             self.rollout.plan = RolloutPlan(message.version)
             self.disk.save(self.rollout.plan)
+        self.emit(events.RolloutPlanned(self.rollout.plan.version))
         return Planned(self.rollout.plan.version)
 
     # Messages from engines.

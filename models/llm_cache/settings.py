@@ -54,6 +54,8 @@ class Traffic(Parameters):
     cancel: Probability = 3 * PERCENT
     repeat: Probability = 2 * PERCENT
     """The share of requests that are sent twice."""
+    invalid: Probability = 0
+    """The share of requests whose ID is used again for a request with no prompt or no output."""
     hot: Probability = 0
     """The share of conversations that use one common session and system prompt."""
     mark: str = ""

@@ -20,11 +20,11 @@ systems:
       accept_within: 50ms
       resend: 50ms
       feed_ttl: 500ms
-      traffic: {arrivals: closed, callers: 6, systems: 2, system: [8, 24], user: [4, 24], output: [10, 30], think: [500ms, 2s], turns: 2, mark: "|"}
+      traffic: {arrivals: closed, callers: 6, systems: 2, system: [8, 24], user: [4, 24], output: [10, 30], think: [500ms, 2s], turns: 2, invalid: 10%, mark: "|"}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:
-  - {timeout: 20s, operations: [{at: 1500ms, rollout: v2}]}
+  - {timeout: 20s, operations: [{at: 1s, rollout: v2}, {at: 1500ms, rollout: v3}]}
 faults:
   - {at: 0s, link: {from: all, to: all, duplicate: 5%, replay: 3%, age: {exponential: 300ms}}}
 nemesis:

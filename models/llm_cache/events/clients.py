@@ -42,3 +42,10 @@ class DuplicateAnswered(Event, tag="Repeated", gc=False):
     state: str
     tokens: bytes
     version: int
+
+
+class InvalidAnswered(Event, gc=False):
+    """A client receives the reply to an invalid request that reused the ID of `request`."""
+
+    request: str
+    state: str

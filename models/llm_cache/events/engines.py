@@ -181,3 +181,42 @@ class Drained(Event, gc=False):
     """An engine stops draining and rejects the remaining attempts. `canceled` counts them."""
 
     canceled: int
+
+
+class CancelReceived(Event, gc=False):
+    """An engine receives a router's request to abort an attempt."""
+
+    attempt: str
+
+
+class HelloRequested(Event, gc=False):
+    """A router asks an engine to identify itself. `term` counts that router's starts."""
+
+    router: str
+    term: int
+
+
+class DrainBegan(Event, gc=False):
+    """An engine stops accepting attempts, in order to upgrade to `version`."""
+
+    version: int
+
+
+class CacheLost(Event, gc=False):
+    """An engine has lost its GPU memory without a restart, so it must end its epoch. An embedding model emits this."""
+
+
+class ResultResent(Event, gc=False):
+    """An engine sends an attempt's result again, because the router has not acknowledged it."""
+
+    attempt: str
+
+
+class ResultAcknowledged(Event, gc=False):
+    """An engine receives the router's acknowledgement of an attempt's result."""
+
+    attempt: str
+
+
+class DiskReplaced(Event, gc=False):
+    """An engine or a router starts, and its disk has been wiped at some time."""

@@ -11,6 +11,7 @@ class Received(Event, gc=False):
 
     request: str
     version: int
+    at: int = 0  # the time on the router's clock, in ns
 
 
 class Routed(Event, gc=False):
@@ -26,6 +27,7 @@ class Routed(Event, gc=False):
     silent_ns: int  # the time since the engine's last heartbeat
     draining: bool
     blocks: int  # the number of full blocks in the prompt
+    at: int = 0  # the time on the router's clock, in ns
 
 
 class AttemptEnded(Event, tag="Left", gc=False):
@@ -34,6 +36,8 @@ class AttemptEnded(Event, tag="Left", gc=False):
     request: str
     attempt: str
     why: str
+    silent_ns: int = 0  # the time since the engine's last heartbeat
+    at: int = 0  # the time on the router's clock, in ns
 
 
 class Ended(Event, gc=False):
@@ -43,6 +47,7 @@ class Ended(Event, gc=False):
     state: str
     why: str
     attempts: int
+    at: int = 0  # the time on the router's clock, in ns
 
 
 class Answered(Event, gc=False):
@@ -162,3 +167,22 @@ class RouterStarted(Event, gc=False):
     """A router starts. `term` counts its starts."""
 
     term: int
+
+
+class CancelSent(Event, gc=False):
+    """A router asks an engine to abort an attempt."""
+
+    attempt: str
+
+
+class ChunkSent(Event, gc=False):
+    """A router forwards tokens of the request to its client."""
+
+    request: str
+    at: int  # the time on the router's clock, in ns
+
+
+class RolloutPlanned(Event, gc=False):
+    """A router confirms the target version of its rollout, or restores it at a restart. The version is 0 if none."""
+
+    version: int

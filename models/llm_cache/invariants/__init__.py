@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 
 from models.llm_cache.invariants import (
+    aborts,
     admission,
     answers,
     fills,
@@ -10,9 +11,11 @@ from models.llm_cache.invariants import (
     lifecycle,
     memory,
     order,
+    outcomes,
     reuse,
     rollouts,
     routes,
+    upgrades,
 )
 from models.llm_cache.invariants.liveness import create_liveness_check
 from models.llm_cache.settings import Settings
@@ -38,6 +41,10 @@ _INVARIANTS = (
     admission.AdmissionCorrect,
     lifecycle.RequestLifecycle,
     rollouts.RolloutCompletes,
+    aborts.AttemptsEnd,
+    outcomes.TrueReasons,
+    upgrades.NeverBack,
+    upgrades.DrainsGracefully,
 )
 
 CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {

@@ -1,13 +1,19 @@
 """The base class of the LLM serving invariants, and the uncached reference outputs that they share."""
 
+from collections.abc import Callable
 from typing import NamedTuple
 
 from models.llm_cache import inference, tokens
-from models.llm_cache.events import Asked
+from models.llm_cache.events import Asked, DiskReplaced
 from models.llm_cache.messages import Origin
 from models.llm_cache.settings import Settings
-from sim import Emitted, System
+from sim import SECOND, Emitted, RunRecord, System
 from sim.invariants import Invariant, node_and_time, sees
+
+BACKLOG_TIME = SECOND
+"""How long after a pause, or a fault of its clock or disk, a node's timers and events may still be late."""
+Excuse = Callable[[RunRecord, Emitted, Emitted], bool]
+"""Says whether the faults of a run explain what a node did between an earlier and a later event."""
 
 
 class ServingInvariant(Invariant):
@@ -19,6 +25,38 @@ class ServingInvariant(Invariant):
     def fail(self, emitted: Emitted, variant: str, problem: str, *earlier: Emitted | None) -> None:
         """Report a violation, adding the node and time of the event to the message."""
         self.report_violation(emitted, f"{problem}: {node_and_time(emitted)}", *earlier, variant=variant)
+
+
+class ExcusableInvariant(ServingInvariant):
+    """An invariant with rules that a fault on the emitting node can excuse. Faults are known only after the run."""
+
+    def __init__(self, system: System[Settings]) -> None:
+        super().__init__(system)
+        self._suspects: list[tuple[Emitted, str, str, Emitted, tuple[Excuse, ...]]] = []
+        self._wiped: set[str] = set()
+
+    @sees(DiskReplaced)
+    def record_wipe(self, emitted: Emitted[DiskReplaced]) -> None:
+        self._wiped.add(emitted.node)
+
+    def disk_lost(self, record: RunRecord, _: Emitted, emitted: Emitted) -> bool:
+        """Return whether a fault has wiped or damaged the disk of the emitting node."""
+        return emitted.node in self._wiped or any(emitted.node in fault.damaged for fault in record.faults)
+
+    def fail_unless(self, emitted: Emitted, variant: str, problem: str, earlier: Emitted, *excuses: Excuse) -> None:
+        """Report a violation at the end of the run, unless one of the excuses holds."""
+        self._suspects.append((emitted, variant, problem, earlier, excuses))
+
+    def at_end(self, record: RunRecord) -> None:
+        for emitted, variant, problem, earlier, excuses in self._suspects:
+            if not any(excuse(record, earlier, emitted) for excuse in excuses):
+                self.fail(emitted, variant, problem, earlier)
+
+
+def delayed(record: RunRecord, earlier: Emitted, emitted: Emitted) -> bool:
+    """Return whether a fault has disturbed the timers or the events of the emitting node between the two events."""
+    faults = [fault for fault in record.faults if fault.covers(earlier.t_ns - BACKLOG_TIME, emitted.t_ns)]
+    return any(fault.kind in ("pause", "clock", "disk") and emitted.node in fault.targets for fault in faults)
 
 
 class _Turn(NamedTuple):

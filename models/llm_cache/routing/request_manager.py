@@ -172,7 +172,7 @@ class RequestManager:
         request.stream = f"{self._router.name}.{self._router.start_count}.{self._stream_count}"
         request.timer = self._router.timer(partial(self._on_timeout, request))
         self.open_requests[generate.request] = request
-        self._router.emit(events.Received(generate.request, version))
+        self._router.emit(events.Received(generate.request, version, request.received_at))
         self._route(request)
 
     def _route(self, request: OpenRequest) -> None:
@@ -240,6 +240,7 @@ class RequestManager:
                 silent_ns=silent_ns,
                 draining=view.draining,
                 blocks=len(keys),
+                at=request.routed_at,
             )
         )
         self._send_run(request, view)
@@ -283,9 +284,12 @@ class RequestManager:
         view = self._router.view(request.node)
         if view.epoch == request.epoch:
             view.remove_request()
-        self._router.emit(events.AttemptEnded(request.generate.request, request.attempt, reason))
+        now = self._router.monotonic()
+        silent_ns = now - view.last_heartbeat
+        self._router.emit(events.AttemptEnded(request.generate.request, request.attempt, reason, silent_ns, now))
         if cancel:
             self._router.send(request.node, Cancel(request.attempt))
+            self._router.emit(events.CancelSent(request.attempt))
 
     def _deliver(self, request: OpenRequest, text: bytes) -> None:
         request.chunks_sent += 1
@@ -294,6 +298,7 @@ class RequestManager:
         )
         request.delivered += text
         self._router.send(request.client, message)
+        self._router.emit(events.ChunkSent(message.request, self._router.monotonic()))
 
     def _close(self, request: OpenRequest, state: str, reason: str) -> None:
         """Close the request and send the final answer to all its callers."""
@@ -305,7 +310,7 @@ class RequestManager:
         del self.open_requests[name]
         self.waiting.pop(name, None)
         answer = Answer(name, state, reason, request.delivered, request.version)
-        self._router.emit(events.Ended(name, state, reason, request.attempts))
+        self._router.emit(events.Ended(name, state, reason, request.attempts, self._router.monotonic()))
         for caller in request.callers:
             self._router.reply(caller, answer)
         if state != REFUSED:

@@ -6,6 +6,7 @@ recent attempts. An attempt is one dispatch of a request from a router to the en
 
 from collections import OrderedDict, deque
 
+from models.llm_cache.events import ResultResent
 from models.llm_cache.messages import Done
 from sim import Actor
 
@@ -58,5 +59,6 @@ class Outbox:
                 router, done = self._unacknowledged[attempt]
                 self._engine.send(router, done)
                 self._schedule_resend(attempt)
+                self._engine.emit(ResultResent(attempt))
         if self._resend_queue:
             self._timer.reset(max(1, self._resend_queue[0][0] - now))

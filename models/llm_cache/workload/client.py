@@ -5,6 +5,8 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from models.llm_cache import events, tokens
 from models.llm_cache.messages import Answer, Chunk, Generate, Rollout, Withdraw
 from models.llm_cache.settings import Settings
@@ -109,6 +111,8 @@ class Client(Actor):
             self.spawn(self.cancel(message.request))
         if self._random.chance(traffic.repeat):
             self.spawn(self.repeat(message))
+        if traffic.invalid and self._random.chance(traffic.invalid):
+            self.spawn(self.send_invalid(message))
         # The operation history allows one open operation per client, so it omits a request while another is open.
         recorded, self._can_record_operation = self._can_record_operation, False
         answer = await self._request_recorded(message) if recorded else await self._request(message)
@@ -134,6 +138,16 @@ class Client(Actor):
         except (Timeout, Refused):
             return
         self.emit(events.DuplicateAnswered(message.request, answer.state, answer.tokens, answer.version))
+
+    async def send_invalid(self, message: Generate) -> None:
+        """Reuse the request's ID after a random delay, without a prompt or without output. A router must refuse it."""
+        await self.sleep(draws.exponential(self._random, self.settings.traffic.think[0] // 4 + 1))
+        invalid = replace(message, prompt=b"") if self._random.below(2) else replace(message, max_new=0)
+        try:
+            answer = await self.call(self._random.choice(self._routers), invalid, timeout=self.settings.patience)
+        except (Timeout, Refused):
+            return
+        self.emit(events.InvalidAnswered(message.request, answer.state))
 
     async def _request_recorded(self, message: Generate) -> Answer:
         """Send the request and record it in the operation history."""

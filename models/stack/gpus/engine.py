@@ -80,6 +80,7 @@ class GpuEngine(llm_cache.Engine):
             except (Refused, Timeout):
                 is_valid = False
             if not is_valid and self._reservation is reservation:
+                self.emit(llm_cache.CacheLost())
                 self.finish_draining()  # rejects all remaining requests and begins a new epoch
             elif polls % POLLS_PER_CLEANUP == 0:
                 with suppress(Refused, Timeout):  # the next cleanup tries again

@@ -22,6 +22,8 @@ EXTENT_MAX = 1900  # bytes; four extents with their keys fill a batch
 class Volume:
     """Offers the part of the `Disk` interface that logs use. It calls `on_dirty` when the first write is queued."""
 
+    replacements = 0  # a volume is never wiped
+
     def __init__(self, name: str, on_dirty: Callable[[], None]) -> None:
         self.prefix = f"volumes/{name}/".encode()
         self.pending_writes: list[Put | Delete] = []
