@@ -62,6 +62,7 @@ class Committer:
             await node.sleep(self._settings.group_window)
             self._fill_group(group)
         await engine.commit()
+        await node.maintenance.wait_for_marks()
         node.maintenance.on_commit()
         for executed in group:
             self._reply(executed)

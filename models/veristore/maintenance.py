@@ -33,6 +33,13 @@ class Maintenance:
         if self._node.engine.wal.has_pending_marks:
             self._mark_timer.reset(self._settings.mark_idle)
 
+    async def wait_for_marks(self) -> None:
+        """With `marks: synced`, retry the marks that a read-only file system has refused, until they are durable."""
+        wal = self._node.engine.wal
+        while self._settings.marks == "synced" and wal.has_pending_marks:
+            await self._node.sleep(self._settings.space_retry)
+            await wal.flush_marks()
+
     def request_compaction(self) -> None:
         """Request a full compaction, which turns deleted entries into free space."""
         self._compaction_due, self._waiting_for_space = True, False

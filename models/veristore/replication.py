@@ -258,5 +258,6 @@ class Standby:
         except NoSpace:
             node.space.on_disk_full()
         await engine.commit()
+        await node.maintenance.wait_for_marks()
         node.maintenance.on_commit()
         node.reply(caller, StandbyAck(engine.applied_seq))

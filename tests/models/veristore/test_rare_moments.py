@@ -1,5 +1,6 @@
 """Rare schedules: a disk that fills late, a copy of a write that outlives its session, rot just after a reply."""
 
+from sim import MS
 from sim.running import run
 from sim.scenario.loader import load, load_text
 
@@ -55,3 +56,16 @@ def test_only_synced_marks_reveal_rot_just_after_an_acknowledgement() -> None:
     late, synced = statuses("late"), statuses("synced")
     assert (late["durable-prefix"], late["sometimes corruption_found"]) == ("fail", "unknown")
     assert (synced["durable-prefix"], synced["sometimes corruption_found"]) == ("pass", "pass")
+
+
+READ_ONLY_DURING_FSYNC = """
+workload: [{operations: [{at: 100ms, client: c1, put: [k1, a]}, {at: 200ms, client: c1, put: [k1, b]}]}]
+faults: [{at: 202020us, for: 20ms, disk: {nodes: n1, read-only: true}}]
+"""
+
+
+def test_a_reply_waits_for_the_mark_that_a_read_only_disk_has_refused() -> None:
+    overrides = ("systems.store.parameters.marks=synced", "duration=1s")
+    put = run(load_text(START + READ_ONLY_DURING_FSYNC, "rare.yaml", overrides)).history.ops[1]
+    assert put.outcome == "ok"
+    assert (put.ret_ns or 0) > 222 * MS
