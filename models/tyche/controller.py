@@ -2,11 +2,12 @@
 
 from models.tyche.control.preloader import Preloader
 from models.tyche.control.routing import Router
+from models.tyche.debug_events import InventoryHandled, InvokeReceived, ReportReceived
 from models.tyche.events import ControllerStarted, OutdatedSenderSeen, StartedOnReplacedDisk
 from models.tyche.messages import Done, Dropped, Inventory, Invoke, Loaded, Outdated
 from models.tyche.parts import Parts
 from models.tyche.settings import Settings
-from sim import Actor, Message, on
+from sim import Actor, Event, Message, on
 
 
 class SavedIncarnation(Message, tag="Life"):
@@ -47,6 +48,10 @@ class Controller(Actor):
         self._health_timer = self.timer(self.check_workers, name="watch")
         self._health_timer.reset(self.settings.inventory_every)
 
+    def emit_debug(self, event: Event) -> None:
+        if self.settings.debug_events:
+            self.emit(event)
+
     def check_workers(self) -> None:
         """Reroute the requests of workers that have timed out."""
         self._health_timer.reset(self.settings.inventory_every)
@@ -56,21 +61,25 @@ class Controller(Actor):
 
     @on(Invoke)
     def invoke(self, source: str, invoke: Invoke) -> None:
+        self.emit_debug(InvokeReceived(invoke.request, invoke.function, invoke.again, self.monotonic()))
         self.requests.accept(source, invoke)
 
     @on(Loaded)
     def loaded(self, source: str, report: Loaded) -> None:
         """Record that a model is loaded. A worker's reports are ordered by its restart `epoch`, then by `serial`."""
+        self._emit_received(source, report)
         self.worker_table.apply_report(source, report.epoch, report.serial, report.status, report.free)
 
     @on(Dropped)
     def dropped(self, source: str, report: Dropped) -> None:
+        self._emit_received(source, report)
         self.worker_table.apply_report(source, report.epoch, report.serial, report.status, report.free)
         self.preloader.on_dropped(report.preload_id, report.why)
         self.preloader.retry_postponed()
 
     @on(Done)
     def done(self, source: str, report: Done) -> None:
+        self._emit_received(source, report)
         self.worker_clocks[source] = (report.ended_ns, self.wall_time())
         self.worker_table.apply_report(source, report.epoch, report.serial, report.status, report.free)
         self.requests.on_done(report)
@@ -79,12 +88,25 @@ class Controller(Actor):
     @on(Inventory)
     def inventory(self, source: str, report: Inventory) -> None:
         """Apply a worker's periodic report of all its containers. Tell the worker if its epoch is outdated."""
+        self._emit_received(source, report)
         self.worker_clocks[source] = (report.clock_ns, self.wall_time())
         if self.worker_table.apply_inventory(source, report):
             self.preloader.retry_postponed()
+            self._emit_inventory_handled()
         elif report.epoch < (known := self.worker_table.views[source].epoch):
             self.emit(OutdatedSenderSeen(source, report.epoch))
             self.send(source, Outdated(known))
+
+    def _emit_received(self, worker: str, report: Loaded | Dropped | Done | Inventory) -> None:
+        if self.settings.debug_events:
+            container = None if isinstance(report, Inventory) else report.status.container
+            self.emit(ReportReceived(worker, report.serial, container, self.monotonic()))
+
+    def _emit_inventory_handled(self) -> None:
+        if self.settings.debug_events:
+            idle_users = sorted({status.user for _, status in self.worker_table.idle_containers(user=None)})
+            in_flight = tuple((worker, self.requests.in_flight_at(worker)) for worker in self.workers)
+            self.emit(InventoryHandled(tuple(idle_users), in_flight, self.monotonic()))
 
     @on(Outdated)
     def outdated(self, source: str, report: Outdated) -> None:  # noqa: ARG002

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import cast
 
-from models.tyche import events
+from models.tyche import debug_events, events
 from models.tyche.aliases import ALIASES
 from models.tyche.clients import Caller, ScriptedCaller
 from models.tyche.controller import Controller
@@ -73,7 +73,7 @@ MODEL = Model(
     parameters=Settings,
     verbs={"invoke": 0},  # the workload's operations, each with its number of arguments
     validate=validate,
-    events=[events],
+    events=[events, debug_events],
     aliases=ALIASES,
     checks=CHECKS,
     landmarks=LANDMARKS,

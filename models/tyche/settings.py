@@ -186,6 +186,8 @@ class Settings(Parameters):
     """The liveness check requires a reply within this time once all faults are healed."""
     oracle: bool = False
     """Whether to compare the run with the closed-form prediction of hit rate and memory use."""
+    debug_events: bool = False
+    """Emit extra events, with which the checks see a wrong step before it does harm. This changes the fingerprint."""
 
     @property
     def forget_after(self) -> int:

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from models.tyche.debug_events import CommandReceived, QueueSampled
 from models.tyche.events import Claimed, LoadsSlowed, OutdatedSenderSeen, StartedOnReplacedDisk, WorkerStarted
 from models.tyche.function import Function
 from models.tyche.invoker.memory import MemoryLedger
@@ -50,6 +51,8 @@ class Worker(Actor):
         """Send the periodic inventory of containers."""
         self._inventory_timer.reset(self.settings.inventory_every)
         self.send_inventory()
+        if self.settings.debug_events:
+            self.emit(QueueSampled(self.activations.waiting_functions(), self.monotonic()))
 
     def send_inventory(self) -> None:
         statuses = tuple(container.status for container in self.containers.live.values())
@@ -74,6 +77,7 @@ class Worker(Actor):
         if command.preload_id.incarnation < self.loads.controller_incarnation:
             self.emit(OutdatedSenderSeen(self._controller, command.preload_id.incarnation))
             self.send_to_controller(Outdated(self.loads.controller_incarnation))
+        self._emit_received("run", command)
         self.activations.accept(command)
 
     @on(Outdated)
@@ -87,11 +91,21 @@ class Worker(Actor):
 
     @on(Load)
     def load(self, source: str, load: Load) -> None:  # noqa: ARG002
+        self._emit_received("load", load)
         self.loads.load(load)
 
     @on(Unload)
     def unload(self, source: str, unload: Unload) -> None:  # noqa: ARG002
+        self._emit_received("unload", unload)
         self.loads.unload(unload.preload_id)
+
+    def _emit_received(self, verb: str, command: RunActivation | Load | Unload) -> None:
+        if not self.settings.debug_events:
+            return
+        preload = command.preload_id
+        keep_ns, epoch = (0, self.epoch) if isinstance(command, Unload) else (command.keep_ns, command.epoch)
+        request, now = command.request if isinstance(command, RunActivation) else "", self.monotonic()
+        self.emit(CommandReceived(verb, preload.function, *preload.order, now, keep_ns, epoch == self.epoch, request))
 
     # Fault operations
 

@@ -17,6 +17,7 @@ systems:
         - {name: a, user: u1, load: 100ms, mb: 100, arrivals: {gap: 500ms, lull_at: 5s, lull_for: 1h}}
         - {name: b, user: u1, load: 200ms, mb: 200, arrivals: {gap: 1s, lull_at: 7s, lull_for: 1h}}
         - {name: c, user: u1, load: 300ms, mb: 300, arrivals: {gap: 1s, lull_at: 9s, lull_for: 1h}}
+      debug_events: true
       policy: fixed
       fixed: 2s
       window: 2
@@ -41,5 +42,6 @@ nemesis:
   parameters:
     serverless:
       policy: [fixed, tyche]
+      p_load: [6%, 70%]
       keep_after: [none, until-load, until-drop]
 expect: pass

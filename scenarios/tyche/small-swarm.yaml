@@ -15,6 +15,7 @@ systems:
     nodes: 3
     parameters:
       functions: [{name: a, load: 200ms, mb: 200}]
+      debug_events: true
       ram_mb: 2048
       gpus: 1
       fixed: 3s
@@ -60,6 +61,9 @@ nemesis:
       ram_mb: [2048, 2048, 4096]
       policy: [tyche, tyche, tyche, tyche, fixed, greedy-dual, clairvoyant]
       keep_alive: [2s, 5s]
+      gpus: [1, 2]
+      estimator: [count, count, gaps, calibrated]
+      reset: [true, true, false]
       window: [2, 5, 20]
       keep_after: [none, none, until-load, until-drop]
       windows: [volatile, saved]

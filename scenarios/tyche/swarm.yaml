@@ -19,6 +19,7 @@ systems:
         - {name: tags, user: u2, model: resnet18, execution: 300ms, arrivals: {gap: 6s, process: erlang, lull_at: 60s, lull_for: 50s}}
         - {name: chat, user: u3, load: 900ms, mb: 9000, execution: 200ms, transfer: 600ms, gpu: true, arrivals: {gap: 8s}}
         - {name: ping, user: u3, load: 200ms, mb: 200, execution: 50ms, arrivals: {gap: 500ms}}
+      debug_events: true
       gpus: 1
       ram_mb: 6144
       serve_within: 60s

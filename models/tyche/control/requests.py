@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from models.tyche.control.preloader import PreloadState
+from models.tyche.debug_events import RequestEnded
 from models.tyche.events import Arrived, Routed
 from models.tyche.function import Function
 from models.tyche.messages import Answer, Done, Invoke, RunActivation
@@ -100,7 +101,11 @@ class Requests:
         completion.
         """
         del self._pending[pending.invoke.request]
+        self._emit_ended(pending, answered=False)
         self._count_as_ended(pending)
+
+    def _emit_ended(self, pending: PendingRequest, *, answered: bool) -> None:
+        self._controller.emit_debug(RequestEnded(pending.invoke.request, answered, self._controller.monotonic()))
 
     def _count_as_ended(self, pending: PendingRequest) -> None:
         self._in_flight_by_function[pending.invoke.function] -= 1
@@ -151,6 +156,7 @@ class Requests:
         pending = self._pending.pop(done.request, None)
         if pending is None:
             return
+        self._emit_ended(pending, answered=True)
         if pending.expiry_timer is not None:
             pending.expiry_timer.cancel()
         self._count_as_ended(pending)

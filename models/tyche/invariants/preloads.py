@@ -5,6 +5,7 @@ the function's previous preload.
 """
 
 from models.tyche import events
+from models.tyche.debug_events import CommandReceived
 from models.tyche.invariants.timing import TimingInvariant
 from models.tyche.settings import Settings
 from sim import SECOND, Emitted, RunRecord, format_ns
@@ -25,7 +26,7 @@ _TRANSITIONS = {
 }
 
 
-def key_of(event: events.LoadState | events.Predicted | events.CommandSent) -> Key:
+def key_of(event: events.LoadState | events.Predicted | events.CommandSent | CommandReceived) -> Key:
     return event.function, event.incarnation, event.n
 
 

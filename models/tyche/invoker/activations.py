@@ -58,6 +58,9 @@ class Activations:
             self._queue.append(Activation(command, worker.functions[command.function], worker.monotonic()))
             self.dispatch()
 
+    def waiting_functions(self) -> tuple[str, ...]:
+        return tuple(sorted({activation.function.name for activation in self._queue}))
+
     def requeue(self, request: str) -> None:
         """Put a request whose container crashed at the front of the queue."""
         self._queue.insert(0, self._running.pop(request))
