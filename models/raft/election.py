@@ -29,6 +29,7 @@ FOLLOWER = "follower"
 CANDIDATE = "candidate"
 LEADER = "leader"
 DENIAL_LEADER_ACTIVE = "a leader is heard"
+DENIAL_NEW_DISK = "the disk with one's vows was replaced"
 
 
 class Election:
@@ -146,7 +147,7 @@ class Election:
         if self.is_stale(request):
             return "its term is old"
         if not self._membership.disk_is_in_config:  # the saved term and vote (the "vows") were lost with the old disk
-            return "the disk with one's vows was replaced"
+            return DENIAL_NEW_DISK
         if not self.accepts_candidate(source):
             return "it is no voter"
         if not self.is_up_to_date(request):

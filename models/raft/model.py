@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import cast
 
-from models.raft import events
+from models.raft import debug_events, events
 from models.raft.aliases import ALIASES
 from models.raft.clients.workload import ADMIN_VERBS, RaftClient
 from models.raft.election import CANDIDATE, FOLLOWER, LEADER
@@ -66,6 +66,6 @@ MODEL = Model(
     landmarks=LANDMARKS,  # notable states that a scenario can require a run to reach
     roles={"leader": leaders, "follower": _in_role(FOLLOWER), "candidate": _in_role(CANDIDATE)},
     mutants=MUTANTS,
-    events=[events],
+    events=[events, debug_events],
     aliases=ALIASES,  # former names of events and checks
 )

@@ -4,6 +4,7 @@ With the setting `recovery: cut`, a restart truncates the log at its first bad e
 uses `marked_log`, which identifies corrupt entries so that peers can repair them.
 """
 
+from models.raft.debug_events import FollowerReplied
 from models.raft.election import FOLLOWER
 from models.raft.events import Recovered, StartRefused
 from models.raft.messages import (
@@ -133,6 +134,8 @@ class RaftNode(Actor):
 
     @on(AppendReply)
     def append_reply(self, source: str, reply: AppendReply) -> None:
+        if self.settings.debug_events:
+            self.emit(FollowerReplied(source, reply.term, reply.match if reply.ok else 0))
         if reply.term == self.hard_state.term:
             self.replication.handle_reply(source, reply)
         elif reply.term > self.hard_state.term:
@@ -150,6 +153,7 @@ class RaftNode(Actor):
 
     @on(SnapshotReply)
     def snapshot_reply(self, source: str, reply: SnapshotReply) -> None:
+        self.emit_debug(FollowerReplied(source, reply.term, match=0))
         if reply.term > self.hard_state.term:
             self.election.follow_term(reply.term, f"{source} has a higher term")
         elif reply.term == self.hard_state.term:

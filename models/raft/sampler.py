@@ -5,6 +5,7 @@ A *mark* stores a log entry's term and hash in a separate file. Recovery uses it
 
 from typing import TYPE_CHECKING
 
+from models.raft.debug_events import LeaderSampled
 from models.raft.events import EligibilitySampled, StorageSampled
 from models.raft.storage.log import LOG_FILE
 from models.raft.storage.marked_log import MarkedLog
@@ -25,7 +26,10 @@ class Sampler:
     def sample(self) -> None:
         node, election = self._node, self._node.election
         self._timer.reset(node.settings.election_timeout[1])
-        if not election.is_leader():
+        if election.is_leader():
+            is_transferring = node.transfer.target is not None
+            node.emit(LeaderSampled(node.hard_state.term, node.log.last, is_transferring))
+        else:
             may_campaign = election.may_campaign() or node.transfer.may_take_over()
             node.emit(
                 EligibilitySampled(

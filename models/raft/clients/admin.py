@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from typing_extensions import override
 
 from models.raft.clients.session import Redirected
+from models.raft.debug_events import ChangeConfirmed
 from models.raft.messages import (
     ChangeMembers,
     Identify,
@@ -103,6 +104,9 @@ class AdminClient:
         """Retry until a reply is final, and return that reply. Return None at the deadline."""
         self._retries.retry_rejections = retry_rejections
         try:
-            return await self._retries.call(request, deadline=deadline)
+            reply: OperatorReply = await self._retries.call(request, deadline=deadline)
         except Timeout:
             return None
+        if self._settings.debug_events and isinstance(request, ChangeMembers) and isinstance(reply, Members):
+            self._client.emit(ChangeConfirmed(request.verb, request.server, reply.voters, reply.learners))
+        return reply

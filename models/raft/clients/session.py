@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 from typing_extensions import override
 
+from models.raft.debug_events import WriteEnded
 from models.raft.messages import Call, CallAgain, ClientReply, Done, NotLeader, OpenSession
 from models.raft.settings import Settings
 from sim import MS, Actor, Message, Refused, Stream, Timeout
@@ -68,22 +69,36 @@ class ClientSession:
         self._session: int | None = None
         self._serial = 0
         self._term = 0
+        self._debug_events = settings.debug_events
+        self._attempts: list[tuple[int, int]] = []  # (session, serial number) of the current operation
 
     async def ask(self, operation: bytes, deadline: int, *, read: bool) -> bytes:
         """Return the state machine's reply. `deadline` is in ns on the client's monotonic clock.
 
         Raises Refused if the operation did not take effect, and Timeout if the outcome is unknown.
         """
+        self._attempts = []
         try:
-            return await self._execute(operation, deadline, read=read)
+            value = await self._execute(operation, deadline, read=read)
         except Timeout:
             self._session = None
+            self._emit_ended("unknown", read=read)
             raise
+        except Refused:
+            self._emit_ended("refused", read=read)
+            raise
+        self._emit_ended("ok", read=read)
+        return value
+
+    def _emit_ended(self, outcome: str, *, read: bool) -> None:
+        if self._debug_events and not read:
+            self._retries.actor.emit(WriteEnded(tuple(self._attempts), outcome))
 
     async def _execute(self, operation: bytes, deadline: int, *, read: bool) -> bytes:
         while True:
             session = await self._open_session(deadline)
             self._serial += 1
+            self._attempts.append((session, self._serial))
             reply = await self._call_with_retries(Call(session, self._serial, operation, read, self._term), deadline)
             if isinstance(reply, Done):
                 return reply.value

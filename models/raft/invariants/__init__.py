@@ -13,10 +13,12 @@ from models.raft.invariants.commits import (
     QuorumLog,
 )
 from models.raft.invariants.elections import ElectionSafety, HardStateKept, UpToDate, VoteOnce
+from models.raft.invariants.leaders import ChangesAsRequested, LeaderYields
 from models.raft.invariants.liveness import Liveness
 from models.raft.invariants.logs import DurableLogs, VotersAndLearners
 from models.raft.invariants.machines import SameState, StateMachineSafety
 from models.raft.invariants.members import ConfigOneByOne, MembersCommitted, OneLease
+from models.raft.invariants.refusals import DenialJustified, DiscardJustified, OutcomeTrue
 from models.raft.invariants.repairs import LookUpBinding, RepairedInTime, RepairedRight
 from models.raft.invariants.replaced_disks import ReplacedDoesNotVote
 from models.raft.invariants.replication import AppendOnly, LogMatching, MatchIndexCorrect
@@ -53,6 +55,11 @@ CHECKS: Mapping[str, Callable[[System[Any]], Check]] = {
     "elected-by-quorum": lambda _: ElectedByQuorum(),
     "campaign-eligibility": lambda system: CampaignEligibility(system.shared(DurableLogs), _initial_members(system)),
     "look-up-binding": lambda system: LookUpBinding(system.shared(DurableLogs)),
+    "denial-justified": lambda system: DenialJustified(system.shared(DurableLogs)),
+    "discard-justified": lambda system: DiscardJustified(system.shared(DurableLogs)),
+    "outcome-true": lambda _: OutcomeTrue(),
+    "leader-yields": lambda system: LeaderYields(check_quorum=system.parameters.check_quorum),
+    "changes-as-requested": lambda system: ChangesAsRequested(system.shared(DurableLogs), _initial_members(system)),
     "liveness": lambda system: Liveness(
         system.parameters, system.shared(DurableLogs), _initial_members(system), _longest_client_timeout(system)
     ),

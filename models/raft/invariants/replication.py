@@ -3,6 +3,7 @@
 A `chain` is a running hash of a log up to an entry. Section and figure numbers refer to the Raft paper.
 """
 
+from models.raft.debug_events import FollowerReplied
 from models.raft.events import Appended, BecameLeader, ConfigAppended, Progressed, Recovered, SteppedDown, Truncated
 from models.raft.invariants.base import LogInvariant, short_hash
 from models.raft.invariants.logs import DurableLogs, VotersAndLearners
@@ -78,6 +79,7 @@ class MatchIndexCorrect(LogInvariant):
         self._initial_config = initial_config
         # Both dictionaries are keyed by (leader, term, follower). `Progressed` reports a new matchIndex or nextIndex.
         self._updates: dict[tuple[str, int, str], Emitted[Progressed]] = {}
+        self._last_replies: dict[str, FollowerReplied] = {}  # by receiver; only with `debug_events`
         self._lost_before_joining: dict[tuple[str, int, str], set[bytes]] = {}
 
     @sees(ConfigAppended)
@@ -89,6 +91,10 @@ class MatchIndexCorrect(LogInvariant):
                 log, key = self._logs.by_server[peer], (change.node, event.term, peer)
                 self._updates.pop(key, None)
                 self._lost_before_joining[key] = log.ever_stored - set(log.chains)
+
+    @sees(FollowerReplied)
+    def on_reply(self, reply: Emitted[FollowerReplied]) -> None:
+        self._last_replies[reply.node] = reply.event
 
     @sees(Progressed)
     def on_update(self, update: Emitted[Progressed]) -> None:
@@ -102,6 +108,8 @@ class MatchIndexCorrect(LogInvariant):
             self._report(
                 update, "lowered", f"it was {previous.event.match} before ({node_and_time(previous)})", previous
             )
+        elif (reply := self._last_replies.get(update.node)) and reply.term != event.term:
+            self._report(update, "old-reply", f"{event.peer} had sent that reply in term {reply.term}")
         elif event.match >= event.next:
             self._report(update, "next-too-low", f"the next index is {event.next}")
         elif chain not in peer_log.ever_stored:

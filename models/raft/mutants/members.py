@@ -134,7 +134,7 @@ class RemovedNeverCampaigns(Membership):
 @MUTANTS.add(
     "asks-own-config",
     replaces="election",
-    breaks="liveness",
+    breaks="denial-justified liveness",
     source="camunda #57386; etcd campaign_learner_must_vote",
     scenario="mutants/asks-own-config",
 )

@@ -41,7 +41,7 @@ class TruncatesAtCorruption(MarkedLog):
 @MUTANTS.add(
     "minority-cut",
     replaces="repair",
-    breaks="committed-durable quorum-log leader-completeness committed-stable linearizable",
+    breaks="discard-justified committed-durable quorum-log leader-completeness committed-stable linearizable",
     source="derived from Alagappan et al., FAST 2018",
     scenario="mutants/minority-cut",
 )

@@ -1,0 +1,154 @@
+"""Checks of a Raft leader's single steps. They need `debug_events`. Section numbers refer to Ongaro's dissertation.
+
+The checks measure time in samples. A leader takes one sample per maximum election timeout of its own clock, so pauses
+and clock faults do not affect the limits.
+"""
+
+from collections import deque
+from dataclasses import dataclass, field
+
+from models.raft.debug_events import ChangeConfirmed, FollowerReplied, LeaderSampled
+from models.raft.events import Applied, BecameLeader, ConfigAppended, Progressed, TransferStarted
+from models.raft.invariants.base import LogInvariant
+from models.raft.invariants.logs import DurableLogs, VotersAndLearners
+from sim import Emitted
+from sim.invariants import Invariant, node_and_time, sees
+
+PATIENCE = 3
+"""A step that is due within two election timeouts must be taken within this many samples."""
+
+
+@dataclass(slots=True)
+class _Term:
+    """One leader's term. The integers count its samples."""
+
+    voters: tuple[str, ...]
+    samples: int = 0
+    changed_at: int = 0  # when the voters last changed
+    transfer_at: int = 0
+    replied_at: dict[str, int] = field(default_factory=dict)  # by follower
+    removal_index: int = 0  # of the newest configuration, if the leader is no voter in it
+    is_removed: bool = False
+
+
+class LeaderYields(Invariant):
+    """A leader does not block the group.
+
+    It steps down when it hears no majority (CheckQuorum, 6.2) or when its removal is committed (4.2.2). It gives up a
+    leadership transfer that does not complete (3.10).
+    """
+
+    name = "leader-yields"
+    claim = "no leader stayed without a majority, after its removal, or in an endless transfer"
+    not_judged_reason = "no leader emitted debug events"
+
+    def __init__(self, *, check_quorum: bool) -> None:
+        self._check_quorum = check_quorum
+        self._terms: dict[tuple[str, int], _Term] = {}  # by (leader, term)
+
+    @sees(BecameLeader)
+    def on_election(self, election: Emitted[BecameLeader]) -> None:
+        self._terms[election.node, election.event.term] = _Term(election.event.voters)
+
+    @sees(FollowerReplied)
+    def on_reply(self, reply: Emitted[FollowerReplied]) -> None:
+        if term := self._terms.get((reply.node, reply.event.term)):
+            term.replied_at[reply.event.peer] = term.samples
+
+    @sees(TransferStarted)
+    def on_transfer(self, transfer: Emitted[TransferStarted]) -> None:
+        if term := self._terms.get((transfer.node, transfer.event.term)):
+            term.transfer_at = term.samples
+
+    @sees(ConfigAppended)
+    def on_change(self, change: Emitted[ConfigAppended]) -> None:
+        event = change.event
+        if term := self._terms.get((change.node, event.term)):
+            term.voters, term.changed_at = event.voters, term.samples
+            term.removal_index = 0 if change.node in event.voters else event.index
+
+    @sees(Applied)
+    def on_applied(self, applied: Emitted[Applied]) -> None:
+        term = self._terms.get((applied.node, applied.event.term))
+        if term is not None and applied.event.index == term.removal_index:
+            term.is_removed = True
+
+    @sees(LeaderSampled)
+    def on_sample(self, sample: Emitted[LeaderSampled]) -> None:
+        term = self._terms.get((sample.node, sample.event.term))
+        if term is None:
+            return
+        self.judged = True
+        term.samples += 1
+        since = term.samples - PATIENCE
+        heard = sum(voter == sample.node or term.replied_at.get(voter, 0) >= since for voter in term.voters)
+        leader = f"{node_and_time(sample)} still leads term {sample.event.term}"
+        if term.is_removed:
+            self.report_violation(sample, f"{leader}, though it has applied its own removal", variant="removed")
+        elif sample.event.is_transferring and term.transfer_at < since:
+            sentence = f"{leader}, and has refused proposals for {PATIENCE} election timeouts because of one transfer"
+            self.report_violation(sample, sentence, variant="endless-transfer")
+        elif self._check_quorum and term.changed_at < since and 2 * heard <= len(term.voters):
+            sentence = f"{leader}, though no majority has replied for {PATIENCE} election timeouts"
+            self.report_violation(sample, sentence, variant="no-majority")
+
+
+class ChangesAsRequested(LogInvariant):
+    """A membership change does what the operator asked, to one server. A new voter was a learner that had caught up.
+
+    Promoting a learner that lags behind could stop the group until that learner has caught up (4.2.1).
+    """
+
+    name = "changes-as-requested"
+    claim = "every membership change did what was asked, and promoted only learners that had caught up"
+    not_judged_reason = "no leader changed the configuration"
+
+    def __init__(self, logs: DurableLogs, initial_config: VotersAndLearners) -> None:
+        super().__init__(logs)
+        self._initial_config = initial_config
+        self._last_indices: dict[tuple[str, int], deque[int]] = {}  # by (leader, term), at its recent samples
+        self._matches: dict[tuple[str, int, str], int] = {}  # by (leader, term, follower)
+
+    @sees(BecameLeader)
+    def on_election(self, election: Emitted[BecameLeader]) -> None:
+        self._last_indices[election.node, election.event.term] = deque([election.event.last + 1], PATIENCE + 2)
+
+    @sees(LeaderSampled)
+    def on_sample(self, sample: Emitted[LeaderSampled]) -> None:
+        if last_indices := self._last_indices.get((sample.node, sample.event.term)):
+            last_indices.append(sample.event.last)
+
+    @sees(Progressed)
+    def on_progress(self, update: Emitted[Progressed]) -> None:
+        self._matches[update.node, update.event.term, update.event.peer] = update.event.match
+
+    @sees(ConfigAppended)
+    def on_change(self, change: Emitted[ConfigAppended]) -> None:
+        event, leader = change.event, change.node
+        last_indices = self._last_indices.get((leader, event.term))
+        if last_indices is None:
+            return
+        self.judged = True
+        voters, learners = self._logs.newest_config(leader, self._initial_config, before=event.index)
+        members, action = (*event.voters, *event.learners), node_and_time(change)
+        if not event.voters or len(set(members)) < len(members) or len({*members} ^ {*voters, *learners}) > 1:
+            sentence = f"{action} made {event.voters} the voters and {event.learners} the learners"
+            self.report_violation(change, sentence, variant="malformed")
+        for voter in sorted({*event.voters} - {*voters, leader}):
+            match = self._matches.get((leader, event.term, voter), 0)
+            if voter not in learners:
+                self.report_violation(change, f"{action} promoted {voter}, which was no learner", variant="no-learner")
+            elif match < last_indices[0]:
+                sentence = f"{action} promoted {voter}, which had acknowledged {match} of {event.index - 1} entries"
+                self.report_violation(change, sentence, variant="lagging")
+
+    @sees(ChangeConfirmed)
+    def on_confirmation(self, confirmation: Emitted[ChangeConfirmed]) -> None:
+        event = confirmation.event
+        is_voter, is_member = event.server in event.voters, event.server in event.voters + event.learners
+        if not {"learn": is_member, "promote": is_voter, "remove": not is_member}[event.verb]:
+            sentence = (
+                f"{node_and_time(confirmation)} asked to {event.verb} {event.server}, and was given the voters "
+                f"{event.voters} and the learners {event.learners}"
+            )
+            self.report_violation(confirmation, sentence, variant="not-done")
