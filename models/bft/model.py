@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import cast
 
-from models.bft import events
+from models.bft import debug_events, events
 from models.bft.aliases import ALIASES
 from models.bft.invariants import CHECKS
 from models.bft.landmarks import LANDMARKS
@@ -101,6 +101,7 @@ MODEL = Model(
     mutants=MUTANTS,
     events=[
         events,
+        debug_events,
         Proposed,
         Decided,
         Delivered,

@@ -13,6 +13,7 @@ from models.bft.core.link import Acknowledged, Numbered
 from models.bft.core.protocol import PartyBase, Protocol
 from models.bft.core.quorums import Quorums
 from models.bft.core.sizes import Size, size_of
+from models.bft.debug_events import CommandReceived, MessageReceived, MessageSent, summary_of
 from models.bft.events import UNKNOWN_INSTANCE, Buffered, Resumed
 from models.bft.messages import Body, CoinShare, Envelope, Input, StepKey, step_key
 from models.bft.messages.client import Submit
@@ -159,6 +160,8 @@ class Party(PartyBase):
 
     def dispatch(self, source: str, message: Incoming) -> None:
         """Pass a received message to its protocol instance or to the service."""
+        if self.settings.debug_events:
+            self._emit_received(source, message)
         if isinstance(message, Envelope):
             self.deliver(source, message.instance, message.body)
             self.service.on_protocol_message(message.instance)
@@ -166,6 +169,16 @@ class Party(PartyBase):
             self.service.input(message.instance, message.value)
         else:
             self.service.submit(source, message)
+
+    def _emit_received(self, source: str, message: Incoming) -> None:
+        if isinstance(message, Envelope):
+            self.emit(MessageReceived(message.instance, source, *summary_of(message.body)))
+        elif isinstance(message, Submit):
+            self.emit(CommandReceived(source, message.command.serial))
+
+    def _emit_sent(self, to: str, instance: str, body: Body) -> None:
+        if self.settings.debug_events:
+            self.emit(MessageSent(instance, to, *summary_of(body)))
 
     def deliver(self, source: str, instance: str, body: Body) -> None:
         """Pass a message to an instance, or buffer it if the instance does not exist yet."""
@@ -225,10 +238,12 @@ class Party(PartyBase):
 
     def post(self, to: str, instance: str, body: Body) -> None:
         self._count_sent(instance, body, copies=1)
+        self._emit_sent(to, instance, body)
         self._post(to, Envelope(instance, body))
 
     def post_all(self, instance: str, body: Body) -> None:
         self._count_sent(instance, body, self.quorums.n)
+        self._emit_sent(to="", instance=instance, body=body)
         envelope = Envelope(instance, body)
         for name in self.quorums.members:
             self._post(name, envelope)

@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: bca, instances: 3}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: bca, instances: 3, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -22,9 +22,11 @@ nemesis:
       - {protocol: bca, instances: 3}
       - {protocol: mmr14conf, instances: 3}
       - {protocol: abba, instances: 4}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.spread: [0ms, 20ms]
     systems.abc.parameters.inputs: [split, split, same, lone]
     systems.abc.parameters.coin: [f+1, 2f+1]
+    systems.abc.nodes: [4, 4, 4, 5]  # with five parties, n - f exceeds 2f + 1
     faults.0.byzantine:
       - {nodes: random:1, silent: {}}
       - {nodes: random:1, withhold: {}}
@@ -37,6 +39,7 @@ nemesis:
       - {nodes: random:1, own: {name: bft/false-decide}}
       - {nodes: random:1, own: {name: bft/early-coin}}
       - {nodes: random:1, own: {name: bft/tampers}}
+      - {nodes: random:1, own: {name: bft/flips}}
     faults.1.schedule:
       - {own: {name: bft/straggler}}
       - {own: {name: bft/late-multicasts}}

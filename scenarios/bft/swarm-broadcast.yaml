@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: rbc, instances: 12}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: rbc, instances: 12, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -23,6 +23,7 @@ nemesis:
       - {protocol: rbc, instances: 12}
       - {protocol: avid, instances: 8}
       - {protocol: acs}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.spread: [0ms, 20ms]
     systems.abc.nodes: [4, 4, 5]
     faults.0.byzantine:

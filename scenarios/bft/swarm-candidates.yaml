@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: ckps, instances: 3}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: ckps, instances: 3, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -22,8 +22,10 @@ nemesis:
       - {protocol: ckps, instances: 3}
       - {protocol: pmvba, instances: 4}
       - {protocol: pmvba, instances: 4, recommend: digest}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.spread: [0ms, 20ms]
     systems.abc.parameters.certificates: [threshold, multisig]
+    systems.abc.nodes: [4, 4, 4, 5]  # with five parties, n - f exceeds 2f + 1
     faults.0.byzantine:
       - {nodes: random:1, silent: {}}
       - {nodes: random:1, withhold: {}}
@@ -42,6 +44,7 @@ nemesis:
       - {nodes: random:1, own: {name: bft/bad-value}}
       - {nodes: random:1, own: {name: bft/asks, with: {times: 1}}}
       - {nodes: random:1, own: {name: bft/tampers}}
+      - {nodes: random:1, own: {name: bft/flips}}
     faults.1.schedule:
       - {own: {name: bft/straggler}}
       - {own: {name: bft/late-multicasts}}

@@ -9,7 +9,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, instances: 24}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, instances: 24, debug_events: true}}
 network: {latency: 1ms}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, own: {name: bft/unbound}}}

@@ -9,7 +9,7 @@ seed: 1
 duration: 3500ms
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, resend: 250ms}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, resend: 250ms, debug_events: true}}
 network: {latency: {lognormal: {median: 50us, p99: 150us}}}
 workload:
   - {system: abc, clients: 1, rate: 220/s, keys: 1, mix: {get: 1, put: 1}, timeout: 1s, until: 400ms}

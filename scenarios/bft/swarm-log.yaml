@@ -8,7 +8,7 @@ seed: 1
 duration: 3500ms
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, durable: true}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, durable: true, debug_events: true}}
 network: {latency: {lognormal: {median: 3ms, p99: 12ms}}}
 workload:
   - {system: abc, clients: 3, rate: 25/s, keys: 1, mix: {get: 2, put: 2, cas: 1}, timeout: 1s, until: 300ms}

@@ -9,7 +9,7 @@ seed: 1
 duration: 3300ms
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, durable: true}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, durable: true, debug_events: true}}
 network: {latency: {lognormal: {median: 3ms, p99: 12ms}}}
 workload:
   - {system: abc, clients: 3, rate: 40/s, keys: 1, mix: {get: 2, put: 2, cas: 1}, timeout: 1s, until: 150ms}

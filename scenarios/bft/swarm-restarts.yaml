@@ -9,7 +9,7 @@ seed: 1
 duration: 3300ms
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: pmvba, instances: 3, reliable: true, durable: true}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: pmvba, instances: 3, reliable: true, durable: true, debug_events: true}}
 network: {latency: {lognormal: {median: 3ms, p99: 12ms}}}
 faults:
   - {at: 0s, disk: {nodes: n2, slow: 10}}

@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: bca, inputs: split, buffer_quota: 64}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: bca, inputs: split, buffer_quota: 64, debug_events: true}}
 network: {latency: 1ms}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -23,6 +23,7 @@ nemesis:
       - {protocol: mmr14conf, inputs: split}
       - {protocol: abba, inputs: split}
       - {protocol: abba, inputs: split}
+    systems.abc.parameters.debug_events: [true]
     faults.0.byzantine:
       - {nodes: random:1, silent: {}}
       - {nodes: random:1, silent: {}}

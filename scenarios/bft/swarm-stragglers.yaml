@@ -9,7 +9,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: vaba, instances: 4, buffer_quota: 64}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: vaba, instances: 4, buffer_quota: 64, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -24,6 +24,7 @@ nemesis:
       - {protocol: vaba, instances: 4, buffer_quota: 64}
       - {protocol: vaba, instances: 4, buffer_quota: 64}
       - {protocol: smvba, instances: 4, buffer_quota: 64}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.spread: [0ms, 20ms]
     faults.0:
       - {at: 0s, byzantine: {nodes: random:1, own: {name: bft/unbound}}}

@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: pmvba, instances: 6}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: pmvba, instances: 6, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, own: {name: bft/tampers}}}
@@ -27,6 +27,7 @@ nemesis:
       - {protocol: smvba, instances: 4}
       - {protocol: smvba, instances: 4, shortcut: false}
       - {protocol: abba, instances: 6, inputs: split}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.certificates: [threshold, threshold, multisig]
     faults.1.schedule:
       - {rushing: {}}

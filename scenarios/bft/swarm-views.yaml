@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 3s
 systems:
-  abc: {model: bft, nodes: 4, parameters: {protocol: vaba, instances: 4}}
+  abc: {model: bft, nodes: 4, parameters: {protocol: vaba, instances: 4, debug_events: true}}
 network: {latency: {lognormal: {median: 1ms, p99: 4ms}}}
 faults:
   - {at: 0s, byzantine: {nodes: random:1, silent: {}}}
@@ -23,8 +23,10 @@ nemesis:
       - {protocol: vaba, instances: 4}
       - {protocol: smvba, instances: 4}
       - {protocol: smvba, instances: 4, shortcut: false}
+    systems.abc.parameters.debug_events: [true]
     systems.abc.parameters.spread: [0ms, 20ms]
     systems.abc.parameters.certificates: [threshold, multisig]
+    systems.abc.nodes: [4, 4, 4, 5]  # with five parties, n - f exceeds 2f + 1
     faults.0.byzantine:
       - {nodes: random:1, silent: {}}
       - {nodes: random:1, withhold: {}}

@@ -6,6 +6,7 @@ Each class has a name, its `verb`. A scenario selects a behaviour by that name, 
 from collections.abc import Mapping
 
 from models.bft.behaviours.availability import FloodsRequests, MixesFragments, WithholdsValue
+from models.bft.behaviours.forgery import FlipsVotes, ForgesCommands
 from models.bft.behaviours.proposals import (
     BadValue,
     CertifiesTwoValues,
@@ -37,5 +38,7 @@ BEHAVIOURS: Mapping[str, type[Behaviour]] = {
         Selective,
         FloodsRequests,
         Tampers,
+        FlipsVotes,
+        ForgesCommands,
     )
 }

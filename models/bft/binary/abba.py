@@ -15,6 +15,7 @@ from models.bft.binary.abba_validator import AbbaValidator
 from models.bft.core.coin import ThresholdCoin
 from models.bft.core.protocol import PartyBase, Protocol, handles
 from models.bft.core.votes import FirstVotes
+from models.bft.debug_events import VoteCounted
 from models.bft.events import AbbaDecided, AbbaInput, Halted, ProofSeen, VoteSent
 from models.bft.messages import AbbaDecide, CertifiedValue, CoinShare, Justification, MainVote, PreProcess, PreVote
 from sim import Message
@@ -107,6 +108,7 @@ class Abba(Protocol):
         if not self._accepts_round(message.round) or not self.validator.is_valid_prevote(source, message):
             self.drop("pre-vote", source)
         elif self._prevotes[message.round].add(source, message):
+            self._report_counted(source, "pv", message)
             self._report_if_early(message.round)
             self._step()
 
@@ -115,6 +117,7 @@ class Abba(Protocol):
         if not self._accepts_round(message.round) or not self.validator.is_valid_mainvote(source, message):
             self.drop("main-vote", source)
         elif self._mainvotes[message.round].add(source, message):
+            self._report_counted(source, "mv", message)
             self._report_if_early(message.round)
             self._step()
 
@@ -135,6 +138,10 @@ class Abba(Protocol):
 
     def _accepts_round(self, round_number: int) -> bool:
         return round_number >= 1 and self.in_window(round_number, self.round)
+
+    def _report_counted(self, source: str, phase: str, vote: PreVote | MainVote) -> None:
+        if self.party.settings.debug_events:
+            self.party.emit(VoteCounted(self.instance, source, phase, vote.round, vote.value))
 
     def _report_if_early(self, round_number: int) -> None:
         if round_number > self.round:

@@ -6,8 +6,9 @@ from typing import Any
 from models.bft.core.quorums import Quorums
 from models.bft.invariants.base import NotApplicable
 from models.bft.invariants.bounds import AnswersOnce, BoundedBuffers, QuotaPerSender, RoundBudget, SubsetSize
-from models.bft.invariants.certificates import StepsCertified
+from models.bft.invariants.certificates import CountedVotesJustified, StepsCertified
 from models.bft.invariants.coins import CoinStaysSecret, OutputBeforeCoin, SameCoinValue, SameDraw
+from models.bft.invariants.delivery import CommandsServed, LinksDeliver
 from models.bft.invariants.recovery import FaithfulReplay, HonestMessagesKept
 from models.bft.invariants.standard import (
     BindingRounds,
@@ -17,6 +18,7 @@ from models.bft.invariants.standard import (
     QuorumCertificates,
     Unanimity,
 )
+from models.bft.invariants.thresholds import ThresholdsMet
 from models.bft.invariants.views import (
     ElectionQuorum,
     LockedValue,
@@ -73,6 +75,21 @@ def _faithful_replay(settings: Settings, quorums: Quorums) -> Check:
 
 def _honest_messages_kept(settings: Settings, quorums: Quorums) -> Check:
     return HonestMessagesKept(f=quorums.f) if settings.reliable else NotApplicable("honest-messages-kept")
+
+
+def _thresholds_met(settings: Settings, quorums: Quorums) -> Check:
+    return ThresholdsMet(settings, quorums) if settings.debug_events else NotApplicable("thresholds-met")
+
+
+def _links_deliver(settings: Settings, quorums: Quorums) -> Check:
+    if not (settings.debug_events and settings.reliable):
+        return NotApplicable("links-deliver")
+    return LinksDeliver(quorums, durable=settings.durable)
+
+
+def _commands_served(settings: Settings, quorums: Quorums) -> Check:
+    applies = settings.debug_events and settings.reliable and settings.service == "log"
+    return CommandsServed(quorums.f) if applies else NotApplicable("commands-served")
 
 
 def _never_all_zero(settings: Settings, quorums: Quorums) -> Check:
@@ -138,6 +155,10 @@ _CHECK_TABLE: dict[str, tuple[tuple[str, ...] | None, CheckFactory]] = {
     "total-order": (None, _total_order),
     "faithful-replay": (None, _faithful_replay),
     "honest-messages-kept": (None, _honest_messages_kept),
+    "counted-votes-justified": (_ABBA, lambda _, quorums: CountedVotesJustified(quorums.f)),
+    "thresholds-met": (None, _thresholds_met),
+    "links-deliver": (None, _links_deliver),
+    "commands-served": (None, _commands_served),
 }
 """Maps a check's name to the protocols that guarantee it (None for all) and to its factory."""
 

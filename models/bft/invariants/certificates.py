@@ -4,11 +4,12 @@ A party emits `Certified` when it has verified or assembled a certificate. If a 
 has skipped a verification. The check finds this bug even if no Byzantine party exploits it.
 """
 
+from models.bft.debug_events import VoteCounted
 from models.bft.events import AbbaDecided, ProofSeen, VoteSent
 from models.bft.invariants.base import HonestInvariant
 from models.bft.multivalued.smvba import NONE
 from sim import Emitted
-from sim.agreement import Certified, Decided, Signed, Value, digest_of, node_and_time
+from sim.agreement import Certified, CoinRevealed, Decided, Signed, Value, digest_of, node_and_time
 from sim.invariants import sees
 
 
@@ -96,3 +97,61 @@ class StepsCertified(HonestInvariant):
                 f"of phase {phase}, round {round_number!s}"
             )
             self.report_violation(emitted, sentence, variant="uncertified-step")
+
+
+class CountedVotesJustified(HonestInvariant):
+    """A validated binary agreement counts a vote only after it has verified the vote's justification.
+
+    The check needs `debug_events`.
+    """
+
+    name = "counted-votes-justified"
+    required_events = (VoteCounted,)
+    claim = "every counted vote had a verified justification"
+
+    def __init__(self, f: int) -> None:
+        super().__init__(f=f)
+        self._certificates: set[tuple[str, Value, Value, Value, bytes]] = set()  # party, instance, phase, round, digest
+        self._proofs_for_one: set[tuple[str, str]] = set()  # (party, instance)
+        self._coin_bits: dict[tuple[Value, Value], set[int]] = {}  # by (instance, round)
+
+    @sees(Certified)
+    def _on_certified(self, emitted: Emitted[Certified]) -> None:
+        event = emitted.event
+        if isinstance(event.view, tuple):  # (phase, round, proposer)
+            self._certificates.add((emitted.node, event.instance, event.view[0], event.view[1], event.digest))
+
+    @sees(ProofSeen)
+    def _on_proof(self, emitted: Emitted[ProofSeen]) -> None:
+        self._proofs_for_one.add((emitted.node, emitted.event.instance))
+
+    @sees(CoinRevealed)
+    def _on_coin(self, emitted: Emitted[CoinRevealed]) -> None:
+        coin, value = emitted.event.instance, emitted.event.value  # (instance, phase, round, threshold)
+        if isinstance(coin, tuple) and isinstance(value, int):
+            self._coin_bits.setdefault((coin[0], coin[2]), set()).add(value & 1)
+
+    @sees(VoteCounted)
+    def _on_counted(self, emitted: Emitted[VoteCounted]) -> None:
+        vote, party = emitted.event, emitted.node
+        if vote.value is None:
+            is_justified = all(self._allows_prevote(party, vote, bit) for bit in (0, 1))
+        elif vote.phase == "mv":
+            is_justified = (party, vote.instance, "pv", vote.round, digest_of(vote.value)) in self._certificates
+        else:
+            is_justified = self._allows_prevote(party, vote, vote.value)
+        if not is_justified:
+            sentence = (
+                f"{node_and_time(emitted)} counted the vote {vote.value} of {vote.source} in phase {vote.phase}, round "
+                f"{vote.round} of {vote.instance}, without a justification"
+            )
+            self.report_violation(emitted, sentence)
+
+    def _allows_prevote(self, party: str, vote: VoteCounted, bit: int) -> bool:
+        def holds(phase: str, value: int | None) -> bool:
+            return (party, vote.instance, phase, vote.round - 1, digest_of(value)) in self._certificates
+
+        if vote.round == 1:
+            return (party, vote.instance) in self._proofs_for_one if bit else holds("pp", 0)
+        coin_bits = {1} if vote.round == 2 else self._coin_bits.get((vote.instance, vote.round - 1), {0, 1})
+        return holds("pv", bit) or (holds("mv", None) and bit in coin_bits)

@@ -104,7 +104,13 @@ class EarlyCoin(Bca):
         self._host.coin.release_share(self.round)
 
 
-@MUTANTS.add("bca-two-echo2", replaces="bca", breaks="agreement binding", source=DERIVED, scenario="bca-split-inputs")
+@MUTANTS.add(
+    "bca-two-echo2",
+    replaces="bca",
+    breaks="agreement binding thresholds-met",
+    source=DERIVED,
+    scenario="bca-split-inputs",
+)
 class TwoEcho2(Bca):
     """Sends ECHO2 for each approved value."""
 
@@ -118,7 +124,7 @@ class TwoEcho2(Bca):
 @MUTANTS.add(
     "no-justification",
     replaces="justified",
-    breaks="proof-for-one justified-votes agreement",
+    breaks="proof-for-one justified-votes agreement counted-votes-justified",
     source="NasitSony/async-bft-suite",
     scenario="abba-unjustified",
 )

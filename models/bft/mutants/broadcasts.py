@@ -64,7 +64,13 @@ class DeliverOnEcho(ReliableBroadcast):
         self.deliver(value)
 
 
-@MUTANTS.add("rbc-echo-per-value", replaces="rbc", breaks="termination", source="textbook", scenario="rbc-two-sends")
+@MUTANTS.add(
+    "rbc-echo-per-value",
+    replaces="rbc",
+    breaks="termination thresholds-met",
+    source="textbook",
+    scenario="rbc-two-sends",
+)
 class EchoPerValue(ReliableBroadcast):
     """Echoes every value that the leader sends."""
 

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from models.bft.core.quorums import Quorums
+from models.bft.debug_events import CommandSigned
 from models.bft.messages.client import Command, Reply, Submit, submit_tag
 from models.bft.settings import Settings
 from sim import MS, Actor, Script, Step, Timeout, on
@@ -17,6 +18,7 @@ class LogClient(Actor):
     def __init__(self, servers: Sequence[str], script: Script, settings: Settings) -> None:
         self._quorums = Quorums.of(servers, settings.f)
         self._script = script
+        self._debug_events = settings.debug_events
         self._serial = 0  # the sequence number of the latest command
         self._repliers: dict[tuple[int, str | None], dict[str, None]] = {}  # who replied, by (serial, result)
         self._last_values: dict[str, str | None] = {}
@@ -61,6 +63,8 @@ class LogClient(Actor):
         If this raises Timeout, the command may still be applied later.
         """
         submit = Submit(command, self.signer.share(submit_tag(command), command))
+        if self._debug_events:
+            self.emit(CommandSigned(command.serial))
         deadline = self.monotonic() + self._script.timeout_ns
         while (remaining := deadline - self.monotonic()) > 0:
             for name in self._quorums.members:

@@ -5,6 +5,7 @@ be empty. A batch is valid only if every command in it is signed by its client.
 """
 
 from models.bft.core.protocol import WINDOW, PartyBase, Protocol, parse_number
+from models.bft.debug_events import CommandAnswered
 from models.bft.messages.client import Batch, Command, Reply, Submit, decode_batch, encode_batch, submit_tag
 from models.bft.services.service import Service, make_root, propose
 from models.bft.services.state_machine import KeyValueMachine
@@ -96,6 +97,8 @@ class ReplicatedLog(Service):
     def _reply(self, command: Command) -> None:
         """Send the result of an applied command. `apply` returns the stored result and does not run it again."""
         self.party.send(command.client, Reply(command.serial, self._machine.apply(command)))
+        if self.party.settings.debug_events:
+            self.party.emit(CommandAnswered(command.client, command.serial))
 
     def _is_signed(self, submit: Submit) -> bool:
         command = submit.command

@@ -1,0 +1,88 @@
+"""The events that parties and clients of Byzantine agreement emit only with the setting `debug_events`."""
+
+from models.bft.messages import (
+    Aux,
+    Body,
+    Bval,
+    CoinShare,
+    Conf,
+    Decide,
+    Echo1,
+    Echo2,
+    Echo3,
+    FragmentEcho,
+    FragmentReady,
+    FragmentSend,
+    RbcEcho,
+    RbcReady,
+    RbcSend,
+)
+from sim import Event
+from sim.agreement import digest_of
+
+Vote = int | bytes | str | None
+"""What a message supports. Messages with a certificate have None, because other events report certificates."""
+
+
+class MessageSent(Event):
+    """The party sent a protocol message of the class `kind`. An empty `to` stands for all parties."""
+
+    instance: str
+    to: str
+    kind: str
+    round: int
+    value: Vote
+
+
+class MessageReceived(Event):
+    """The party received a protocol message, or replayed it from its journal. It has not validated the message yet."""
+
+    instance: str
+    source: str
+    kind: str
+    round: int
+    value: Vote
+
+
+class VoteCounted(Event):
+    """A validated binary agreement accepted a pre-vote ("pv") or main-vote ("mv"). None is an abstention."""
+
+    instance: str
+    source: str
+    phase: str
+    round: int
+    value: int | None
+
+
+class CommandSigned(Event):
+    """A client of the replicated log signed a command."""
+
+    serial: int
+
+
+class CommandReceived(Event):
+    """The party received a command from its client."""
+
+    client: str
+    serial: int
+
+
+class CommandAnswered(Event):
+    """The party sent a client the result of a command."""
+
+    client: str
+    serial: int
+
+
+def summary_of(body: Body) -> tuple[str, int, Vote]:
+    """Return a message's kind, its round or stage (0 if it has none), and what it supports."""
+    value: Vote = None
+    if isinstance(body, (RbcSend, RbcEcho, RbcReady, Bval, Aux, Echo1, Echo2, Echo3, Decide)):
+        value = body.value
+    elif isinstance(body, (FragmentSend, FragmentEcho, FragmentReady)):
+        value = digest_of(body.digests)
+    elif isinstance(body, Conf):
+        value = body.values[0] if len(set(body.values)) == 1 else None
+    elif isinstance(body, CoinShare):
+        value = body.phase
+    return type(body).__name__, getattr(body, "round", getattr(body, "stage", 0)), value

@@ -1,0 +1,158 @@
+"""Checks that reliable links lose no message, and that the replicated log serves its clients' commands.
+
+Quorums and retrying clients hide such losses until several of them coincide. The checks need `debug_events`.
+"""
+
+from dataclasses import dataclass, field
+from typing import cast
+
+from models.bft.core.quorums import Quorums
+from models.bft.debug_events import (
+    CommandAnswered,
+    CommandReceived,
+    CommandSigned,
+    MessageReceived,
+    MessageSent,
+    Vote,
+)
+from models.bft.invariants.base import HonestInvariant
+from models.bft.messages.client import Batch, decode_batch
+from models.bft.services.replicated_log import BATCH_MAX
+from sim import SECOND, Emitted, RunRecord
+from sim.agreement import Decided, Delivered, Proposed, Value, node_and_time
+from sim.invariants import sees
+
+TIMEOUT = 2 * SECOND
+
+
+def _is_overdue(since: Emitted, record: RunRecord) -> bool:
+    return since.node not in record.down and max(since.t_ns, record.settle_ns) + TIMEOUT <= record.end_ns
+
+
+class LinksDeliver(HonestInvariant):
+    """After the faults are healed, every message between correct parties arrives.
+
+    With a journal (`durable`), the receiver must still know the message after its last restart.
+    """
+
+    name = "links-deliver"
+    kind = "liveness"
+    required_events = (MessageSent,)
+    claim = "every message between correct parties arrived"
+
+    def __init__(self, quorums: Quorums, *, durable: bool) -> None:
+        super().__init__(f=quorums.f)
+        self._members = quorums.members
+        self._durable = durable
+        self._incarnations: dict[str, int] = {}
+        self._sent: dict[str, list[Emitted[MessageSent]]] = {}  # by party, since its last start
+        self._received: dict[str, set[tuple[str, str, str, int, Vote]]] = {}  # by party
+
+    @sees(MessageSent, MessageReceived)
+    def _on_message(self, emitted: Emitted[MessageSent | MessageReceived]) -> None:
+        event, party = emitted.event, emitted.node
+        if self._incarnations.get(party) != emitted.incarnation:
+            self._incarnations[party], self._sent[party] = emitted.incarnation, []
+            self._received[party] = set() if self._durable else self._received.get(party, set())
+        if isinstance(event, MessageReceived):
+            self._received[party].add((event.source, event.instance, event.kind, event.round, event.value))
+        else:
+            self._sent[party].append(cast("Emitted[MessageSent]", emitted))
+
+    def at_end(self, record: RunRecord) -> None:
+        correct = [name for name in self._members if name not in self.byzantine and name not in record.down]
+        for sender in correct:
+            if not self._durable and any(span.kind == "crash" and sender in span.targets for span in record.faults):
+                continue  # it has forgotten the messages that it had to retransmit
+            for sent in self._sent.get(sender, ()):
+                event = sent.event
+                key = (sender, event.instance, event.kind, event.round, event.value)
+                lacking = [
+                    name for name in correct if event.to in ("", name) and key not in self._received.get(name, ())
+                ]
+                if lacking and _is_overdue(sent, record):
+                    sentence = f"{node_and_time(sent)} sent {event.kind} in {event.instance}, which {lacking[0]} lacks"
+                    self.report_violation(record.end_ns, sentence, sent)
+                    return
+
+
+@dataclass(slots=True)
+class _Log:
+    """One incarnation of a party. Commands are keyed by (client, serial number)."""
+
+    incarnation: int
+    delivered: set[Value] = field(default_factory=set)
+    pending: dict[Value, Emitted] = field(default_factory=dict)
+    unanswered: dict[Value, Emitted] = field(default_factory=dict)
+    last_step: Emitted | None = None
+
+
+class CommandsServed(HonestInvariant):
+    """A party proposes each command until it is delivered, delivers it once, and answers it and every retry.
+
+    It delivers only commands that their clients have signed.
+    """
+
+    name = "commands-served"
+    required_events = (CommandReceived,)
+    claim = "every command was proposed until it was delivered, delivered once, and answered"
+
+    def __init__(self, f: int) -> None:
+        super().__init__(f=f)
+        self._signed: set[Value] = set()
+        self._logs: dict[str, _Log] = {}
+
+    def _log(self, emitted: Emitted) -> _Log:
+        if emitted.node not in self._logs or self._logs[emitted.node].incarnation != emitted.incarnation:
+            self._logs[emitted.node] = _Log(emitted.incarnation)
+        return self._logs[emitted.node]
+
+    @sees(CommandSigned)
+    def _on_signed(self, emitted: Emitted[CommandSigned]) -> None:
+        self._signed.add((emitted.node, emitted.event.serial))
+
+    @sees(CommandReceived)
+    def _on_received(self, emitted: Emitted[CommandReceived]) -> None:
+        log, command = self._log(emitted), (emitted.event.client, emitted.event.serial)
+        (log.unanswered if command in log.delivered else log.pending).setdefault(command, emitted)
+
+    @sees(CommandAnswered)
+    def _on_answered(self, emitted: Emitted[CommandAnswered]) -> None:
+        self._log(emitted).unanswered.pop((emitted.event.client, emitted.event.serial), None)
+
+    @sees(Delivered)
+    def _on_delivered(self, emitted: Emitted[Delivered]) -> None:
+        log, command = self._log(emitted), emitted.event.message
+        action = f"{node_and_time(emitted)} delivered the command {command!s}"
+        if command in log.delivered:
+            self.report_violation(emitted, f"{action} again", variant="delivered-twice")
+        elif command not in self._signed:
+            self.report_violation(emitted, f"{action}, which its client never signed", variant="forged")
+        log.delivered.add(command)
+        log.pending.pop(command, None)
+        log.unanswered[command] = emitted
+
+    @sees(Decided)
+    def _on_decided(self, emitted: Emitted) -> None:
+        self._log(emitted).last_step = emitted
+
+    @sees(Proposed)
+    def _on_proposed(self, emitted: Emitted[Proposed]) -> None:
+        log, value = self._log(emitted), emitted.event.value
+        log.last_step = emitted
+        batch = (decode_batch(value) if isinstance(value, bytes) else None) or Batch(())
+        commands = {(submit.command.client, submit.command.serial) for submit in batch.submits}
+        if len(commands) != min(len(log.pending), BATCH_MAX) or not commands <= log.pending.keys():
+            sentence = f"{node_and_time(emitted)} proposed {sorted(commands)}, but {list(log.pending)} were waiting"
+            self.report_violation(emitted, sentence, variant="wrong-batch")
+
+    def at_end(self, record: RunRecord) -> None:
+        for log in self._logs.values():
+            for command, since in log.unanswered.items():
+                if _is_overdue(since, record):
+                    sentence = f"{node_and_time(since)} owed a reply to the command {command!s}, and never sent it"
+                    self.report_violation(record.end_ns, sentence, since, variant="unanswered")
+            for command, since in log.pending.items():
+                if _is_overdue(since, record) and _is_overdue(log.last_step or since, record):
+                    sentence = f"{node_and_time(since)} received the command {command!s}, but its log stands still"
+                    self.report_violation(record.end_ns, sentence, since, variant="stalled")
