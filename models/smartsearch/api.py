@@ -20,12 +20,12 @@ if TYPE_CHECKING:
 
 
 class Api(Actor):
-    """Its only state is the optional index replica, which reads its updates from a Kafka-style log."""
+    """The server's only state is the optional index replica, which reads its updates from a Kafka-style log."""
 
     def __init__(self, settings: Settings, layout: Layout, parts: "Parts") -> None:
         self._settings = settings
         self._layout = layout  # the server names and partition numbers, by role
-        self._parts = parts  # the component classes, which a scenario can replace to plant a bug
+        self._parts = parts  # the component classes, which mutation tests replace
 
     def on_start(self) -> None:
         self._replica: IndexReplica | None = None
@@ -85,7 +85,7 @@ class Api(Actor):
     async def resync_index(self, replica: IndexReplica, start: int) -> None:
         """Reload the index from the database, because retention deleted unread updates.
 
-        Then resume reading at the log start.
+        Then resume reading at `start`, the first offset that the log still has.
         """
         database = RetryingClient(self, [self._layout.database], self._settings.request_timeout, retry_refusals=True)
         after = 0

@@ -121,7 +121,7 @@ class SearchClient(Actor):
             operation.ok((await self.ask_api(m.Search(tenant, query, self._settings.results, self._serial))).documents)
 
     async def _act_as_two_tenants(self, step: Step) -> None:
-        """Let each tenant submit a text under one request id, and ask for the status of both documents."""
+        """Submit a text for each tenant under the same request id. Then each tenant requests both statuses."""
         request, known = f"{self.name}.{step.key}", len(self._accepted)
         for tenant in TENANTS:
             await self._submit_and_record(tenant, request, self._random_document())

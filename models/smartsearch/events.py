@@ -156,7 +156,7 @@ class IsrAdopted(Event):
 
 
 class IsrProposed(Event):
-    """A leader asks the controller to replace the ISR of this version."""
+    """A leader proposes `isr` to the controller. `version` identifies the partition state that it would replace."""
 
     partition: int
     version: int
@@ -164,7 +164,7 @@ class IsrProposed(Event):
 
 
 class ControllerStarted(Event):
-    """The controller has loaded these numbers from its disk."""
+    """The controller has started, and loaded these versions and epochs from its disk."""
 
     versions: tuple[tuple[int, int], ...]  # (partition, version)
     broker_epochs: tuple[tuple[str, int], ...]
@@ -203,7 +203,7 @@ class OffsetCommitted(Event):
 
 
 class PositionsServed(Event):
-    """The coordinator of `epoch` tells a consumer the group's committed offsets."""
+    """A coordinator tells a consumer the group's committed offsets. `epoch` is that of `__consumer_offsets`."""
 
     group: str
     epoch: int
@@ -223,7 +223,7 @@ class Rebalancing(Event):
 
     group: str
     why: str
-    epoch: int = 0  # of the offsets partition
+    epoch: int = 0  # the leader epoch of `__consumer_offsets`
 
 
 class Handled(Event):

@@ -27,7 +27,7 @@ from sim import Actor, Model, System
 
 def build(system: System[Settings, Parts]) -> None:
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes, with the scenario's planted bugs (mutants)
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     layout = lay_out(system.servers, settings)
     for name in layout.brokers:
         system.server(name, partial(Broker, settings, layout, parts))

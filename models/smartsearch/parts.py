@@ -1,4 +1,4 @@
-"""The replaceable components of the model. A mutant (planted bug) replaces one of them with a faulty subclass."""
+"""The replaceable components of the model. A mutation test replaces one of them with a faulty subclass."""
 
 from dataclasses import dataclass
 

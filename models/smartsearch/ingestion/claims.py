@@ -26,7 +26,7 @@ encode = msgspec.msgpack.Encoder().encode
 
 
 class JobTransactions:
-    """`now` is always the database's clock, in ns. Each rule is a small method, which a planted bug can override."""
+    """`now` is always the database's clock, in ns. Each rule is a small method that mutation tests can override."""
 
     def __init__(self, tables: Tables, settings: Settings, outbox: "TaskOutbox") -> None:
         self._tables = tables
@@ -34,7 +34,7 @@ class JobTransactions:
         self._outbox = outbox
         self._policy = RetryPolicy(settings.retry_first, settings.retry_cap, settings.attempts_max)
 
-    def is_done(self, job: Job, log_position: tuple[int, int]) -> bool:  # noqa: ARG002 - used by a mutant
+    def is_done(self, job: Job, log_position: tuple[int, int]) -> bool:  # noqa: ARG002 - for mutation tests
         return job.state == m.READY
 
     def why_not_claimable(self, job: Job, now: int, log_position: tuple[int, int]) -> str:
@@ -52,7 +52,7 @@ class JobTransactions:
             return "waiting"
         return ""
 
-    def lease_clock(self, now: int, worker_now: int) -> int:  # noqa: ARG002 - used by a mutant
+    def lease_clock(self, now: int, worker_now: int) -> int:  # noqa: ARG002 - for mutation tests
         """Measure leases on the database's clock, never on a worker's."""
         return now
 
@@ -145,7 +145,7 @@ class JobTransactions:
         return False
 
     def on_fenced(self, txn: TransactionBuilder, doc: int, attempt: int) -> None:
-        """Do nothing; this is a hook for mutants. Garbage collection removes a fenced attempt's chunks."""
+        """Do nothing: garbage collection removes a fenced attempt's chunks. Mutation tests override this."""
 
     def may_fail(self, job: Job, attempt: int) -> bool:
         """Accept a failure report only from the attempt that is still processing the job.
@@ -175,7 +175,7 @@ class JobTransactions:
         return job.attempt
 
     def on_retry(self, txn: TransactionBuilder, job: Job) -> None:
-        """Do nothing; this is a hook for mutants."""
+        """Do nothing. Mutation tests override this."""
 
     def revive(self, txn: TransactionBuilder, doc: int, now: int) -> bool:
         """Retry a DEAD document with a fresh retry budget. Attempt numbers keep increasing."""

@@ -195,7 +195,7 @@ class StatusSeen(Event):
 
 
 class JobsChanged(Event):
-    """A transaction changes jobs at the time `at` on the database's clock. Its events follow, up to number `last`."""
+    """A transaction changes jobs at the time `at` on the database's clock. Its events follow, up to `n == last`."""
 
     last: int
     at: int

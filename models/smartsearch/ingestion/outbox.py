@@ -14,7 +14,7 @@ encode = msgspec.msgpack.Encoder().encode
 
 
 class TaskOutbox:
-    """Queues tasks. It is a separate class so that a planted bug can bypass the outbox."""
+    """Queues tasks. It is a separate class so that a mutation test can bypass the outbox."""
 
     def __init__(self, database: "Database") -> None:
         self._database = database

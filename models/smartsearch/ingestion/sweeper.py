@@ -33,7 +33,7 @@ class Sweeper:
                 count += self._sweep_job(txn, job, now)
         return count
 
-    def should_sweep(self, job: Job) -> bool:  # noqa: ARG002 - a hook for planted bugs
+    def should_sweep(self, job: Job) -> bool:  # noqa: ARG002 - mutation tests override this
         return True
 
     def _sweep_job(self, txn: TransactionBuilder, job: Job, now: int) -> bool:

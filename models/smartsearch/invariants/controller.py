@@ -1,4 +1,4 @@
-"""Checks of the Kafka-style controller's decisions: they survive its restarts, and they name only safe leaders."""
+"""Checks of the Kafka-style controller's decisions: they must survive its restarts and allow only safe leaders."""
 
 from models.smartsearch import events as e
 from models.smartsearch.invariants.base import LogCheck
@@ -10,7 +10,7 @@ from sim.invariants import Invariant, node_and_time, sees
 class ControllerRemembers(Invariant):
     """A restarted controller knows every partition version, broker epoch and producer epoch that another node has used.
 
-    A running broker never returns to an older version of a partition's state.
+    A running broker must not return to an older version of a partition's state.
     """
 
     name = "controller-remembers"
@@ -18,7 +18,7 @@ class ControllerRemembers(Invariant):
     events_under_test = (e.IsrAdopted,)
 
     def __init__(self) -> None:
-        self._highest: dict[str, tuple[int, Emitted]] = {}  # by the description of the number
+        self._highest: dict[str, tuple[int, Emitted]] = {}  # by a label such as "epoch of broker n1"
         self._adopted: dict[tuple[str, int, int], Emitted[e.IsrAdopted]] = {}  # by (broker, incarnation, partition)
 
     def _record_use(self, what: str, number: int, emitted: Emitted) -> None:
@@ -57,9 +57,10 @@ class ControllerRemembers(Invariant):
 class IsrJustified(LogCheck):
     """Every replica that the controller may elect has all committed records, and a new leader gets a new epoch.
 
-    A restarted broker counts once it has registered, because the controller cannot know of a loss before that. After an
-    unclean election, a partition is not judged any more. Between elections, a replica joins the in-sync replica set
-    (ISR) only through a proposal for the current version.
+    A restarted broker is exempt until it has registered, because only then does the controller learn of lost records.
+    After an unclean election, the partition's replicas may lack committed records.
+    Between elections, a replica may join the in-sync replica set (ISR) only if the leader has proposed it. The proposal
+    must be based on the current version of the partition's state.
     """
 
     name = "isr-justified"
@@ -69,7 +70,7 @@ class IsrJustified(LogCheck):
     def __init__(self, logs: ReplicaLogs) -> None:
         super().__init__(logs)
         self._states: dict[int, e.IsrChanged | e.IsrLoaded] = {}
-        self._commits: dict[int, Emitted[e.HighWatermark]] = {}  # the highest one of each partition
+        self._commits: dict[int, Emitted[e.HighWatermark]] = {}  # each partition's highest watermark
         self._registered: set[str] = set()
         self._unclean: set[int] = set()
         self._proposed: set[tuple[int, int, str]] = set()  # (partition, version, member)

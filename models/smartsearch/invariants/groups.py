@@ -126,10 +126,10 @@ class CommitStored(Invariant):
 
 
 class ResumesAtCommit(Invariant):
-    """A coordinator serves the newest offset that it or an earlier coordinator has committed, or a later one.
+    """The offsets that a coordinator serves must reflect all commits stored by itself and by earlier coordinators.
 
-    The commits of later coordinators are not required, because a deposed coordinator cannot know them. A new
-    coordinator admits no member before it has replayed the records of its predecessors.
+    The offsets need not reflect commits stored by later coordinators, because a deposed coordinator cannot know those.
+    A new coordinator must replay the records of its predecessors before it starts a rebalance.
     """
 
     name = "resumes-at-commit"

@@ -26,14 +26,14 @@ class TimedJobCheck(DocumentCheck):
         self._transaction = emitted.event
 
     def _time_of(self, transition: e.Moved) -> int | None:
-        """Return None if the database has emitted the change only during its recovery."""
+        """Return the time of the change. It is unknown (None) if the database first reported it during recovery."""
         return self._transaction.at if transition.n <= self._transaction.last else None
 
 
 class LeaseKept(TimedJobCheck):
     """An attempt owns its job until it publishes, reports a failure or lets its lease expire.
 
-    The database accepts a renewal or a failure report only from the owner, and never fences the owner.
+    The database must accept a renewal or a failure report only from the owner, and must not fence the owner.
     """
 
     name = "lease-kept"
@@ -83,7 +83,8 @@ class LeaseKept(TimedJobCheck):
 class RetriesKept(TimedJobCheck):
     """A job gets `attempts_max` attempts, and waits for its backoff after each failure.
 
-    It becomes DEAD sooner only if a worker reports a permanent failure. A revived job has a new budget.
+    The database may give up on the job (state DEAD) earlier only if a worker reports a permanent failure.
+    If an operator restarts a DEAD job, the count of attempts starts again.
     """
 
     name = "retries-kept"
@@ -130,7 +131,10 @@ class RetriesKept(TimedJobCheck):
 
 
 class BacklogBound(DocumentCheck):
-    """A new document is refused if and only if `backlog_max` jobs are unfinished. A repeated submission is not."""
+    """A new document must be refused if and only if at least `backlog_max` jobs are unfinished.
+
+    A full backlog is no reason to refuse the repeat of an accepted submission.
+    """
 
     name = "backlog-bound"
     claim = "new documents were refused exactly while the backlog was full"

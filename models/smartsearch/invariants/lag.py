@@ -6,8 +6,9 @@ from sim.invariants import Invariant, node_and_time, sees
 
 
 class LagBound(Invariant):
-    """A leader proposes a new in-sync replica set (ISR) before a member has lacked a record for twice `replica_lag`.
+    """A leader must propose a new in-sync replica set (ISR) when a member of the current one falls behind.
 
+    The leader may wait until that member has lacked a record for twice the duration `replica_lag`.
     Only a pause or a clock fault of the leader itself excuses a longer wait.
     """
 
@@ -17,11 +18,11 @@ class LagBound(Invariant):
 
     def __init__(self, replica_lag: int) -> None:
         self._limit_ns = 2 * replica_lag
-        # The keys of the next three are (broker, partition).
+        # The keys of the next three dicts are (broker, partition).
         self._unchallenged: dict[tuple[str, int], Emitted[e.IsrAdopted]] = {}  # the ISR, while no proposal is pending
         self._appended_ns: dict[tuple[str, int], dict[int, int]] = {}  # by offset, since that ISR was adopted
-        self._highest_ends: dict[tuple[str, int], int] = {}  # a crash or a truncation does not lower them
-        self._waits: list[tuple[int, Emitted[e.Produced], str]] = []  # (since when, a later append, follower)
+        self._highest_ends: dict[tuple[str, int], int] = {}  # the highest log end ever reached
+        self._waits: list[tuple[int, Emitted[e.Produced], str]] = []  # (start of the lag, a later append, follower)
 
     @sees(e.IsrAdopted)
     def _on_adopted(self, emitted: Emitted[e.IsrAdopted]) -> None:

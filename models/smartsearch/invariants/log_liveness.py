@@ -38,7 +38,7 @@ class ConsumerProgressCheck(LivenessCheck):
         self._commits.setdefault(emitted.event.partition, []).append(emitted)
 
     def _irreplaceable(self, down: tuple[str, ...]) -> set[str]:
-        """Return the nodes that stay down, except the workers and relays whose work another one can take over."""
+        """Return the nodes that stay down. Leave out a worker or an outbox relay if a peer can take over its work."""
         lost = set(down)
         for peers in (self._layout.workers, self._layout.relays):
             if not lost.issuperset(peers):

@@ -1,4 +1,7 @@
-"""Checks of the transactional outbox: a change and its consequences are stored together, and rows reach the log."""
+"""Checks of the transactional outbox: it is written together with each change of a job, and its rows reach the log.
+
+A job embeds one document with one version of the embedding model. It ends READY (searchable) or DEAD (failed for good).
+"""
 
 from collections import Counter
 
@@ -12,14 +15,15 @@ from sim import Emitted
 from sim.invariants import node_and_time, sees
 
 TOPIC_OF_STATE = {PENDING: TASK_TOPIC, READY: INDEX_TOPIC, DEAD: DEAD_LETTER_TOPIC}
-"""The topic that must hear of a job which enters the state."""
+"""When a job enters one of these states, the outbox must get a row for the corresponding topic."""
 
 
 class TransactionsComplete(DocumentCheck):
     """A transaction that makes a job PENDING, READY or DEAD also queues its task, index update or dead letter.
 
-    The versions that operators request only rise. After each transaction, a document with an older embedding has an
-    unfinished job, or its job for the newest version is DEAD.
+    Operators can request a new version of the embedding model. The database must accept only increasing versions.
+    After each transaction, a document with an outdated embedding must have an unfinished job, unless its job for the
+    newest version is DEAD.
     """
 
     name = "transactions-complete"
@@ -76,7 +80,7 @@ class TransactionsComplete(DocumentCheck):
 class OutboxDelivers(DocumentCheck):
     """Each outbox row has its own id, and is marked as sent only after a leader has appended it to its topic.
 
-    A worker gives up an undecodable record only after the database has stored its dead letter.
+    A worker may skip an undecodable log record only after the database has stored a dead letter for it.
     """
 
     name = "outbox-delivers"

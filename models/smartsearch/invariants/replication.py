@@ -28,9 +28,9 @@ class IsrComplete(LogCheck):
 
     The check also requires three things of restarts:
 
-    * A leader ignores the fetches that a follower sent before it restarted.
-    * A restarted controller remembers its elections.
-    * A restarted broker reports intact logs only if it has all records below its last high watermark.
+    * A leader must ignore the fetches that a follower sent before it restarted.
+    * A restarted controller must remember its elections.
+    * A restarted broker may report intact logs only if it has all records below its last high watermark.
     """
 
     name = "isr-complete"
@@ -123,8 +123,8 @@ class IsrComplete(LogCheck):
 class EpochFences(Invariant):
     """Replication stays within one leader epoch.
 
-    A follower appends only records that the leader of its current epoch has had. A leader commits only when every
-    member of its ISR has entered the leader's epoch.
+    A follower may append a record only if the leader of the follower's current epoch has appended it before.
+    A leader may commit only after every member of its ISR has entered the leader's epoch.
     """
 
     name = "epoch-fences"
@@ -171,7 +171,7 @@ class EpochFences(Invariant):
 
 
 class SequenceOnce(Invariant):
-    """A producer never sends two records under one sequence number: a broker would drop the second as a retry."""
+    """A producer must not send two records under one sequence number: a broker would drop the second as a retry."""
 
     name = "sequence-once"
     claim = "no producer sent two records under one sequence number"

@@ -9,9 +9,10 @@ from sim.invariants import node_and_time, sees
 
 
 class RetentionKept(LogCheck):
-    """Retention deletes only committed records of the topics, and never the offsets of consumer groups.
+    """Retention may delete only committed records. It must not touch the partition of the consumer groups' offsets.
 
-    Without a size limit, the last record of a deleted segment is older than `retention_age` by the broker's clock.
+    Unless a size limit is set, a deleted segment's last record must be at least `retention_age` old, by the clock of
+    the deleting broker.
     """
 
     name = "retention-kept"

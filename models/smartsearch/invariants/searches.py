@@ -15,8 +15,8 @@ class ReadyIffFound(DocumentCheck):
 
     A replica of the index is allowed to lag by `staleness` ns. It can then miss a document, or use an older version of
     the embedding model. Faults can extend that lag, so a stale result is a violation only after all faults have healed.
-    Two results are always violations: a hit that is not READY yet, and a score that matches no version. A replica never
-    returns to an older attempt of a document.
+    Two results are always violations: a hit that is not READY yet, and a score that matches no version. Also, a replica
+    must not replace a document's entry with one from an earlier attempt to embed that document.
     """
 
     name = "ready-iff-found"

@@ -75,8 +75,8 @@ class Broker(Server):
         if logs_intact:
             self.emit(LogsKept(), at_once=True)
         await self._register(logs_intact=logs_intact)
-        # Save the marker only after registering. A new disk has no marker, so the broker reports lost logs. With an
-        # earlier marker, a second restart could hide that loss from the controller.
+        # Save the marker only after registering. A new disk has no marker, so the broker reports lost logs. If the
+        # marker were saved earlier, a second restart could hide that loss from the controller.
         if self.disk.load(DiskMarker) is None:
             self.disk.save(DiskMarker(self.name))
         self.parts.replica_fetcher(self).start()

@@ -200,7 +200,7 @@ class Consumer:
         """
         return error == m.OFFSET_OUT_OF_RANGE
 
-    def should_stop(self, position: int) -> bool:  # noqa: ARG002 - a hook for planted bugs
+    def should_stop(self, position: int) -> bool:  # noqa: ARG002 - mutation tests override this
         return self.reset_policy == "error"
 
     async def readable_offsets(self, partition: int) -> m.OffsetRange | None:

@@ -76,7 +76,7 @@ class Coordinator:
     def _group(self, name: str) -> Group:
         group = self._groups.get(name)
         if group is None:
-            # `parts.group` is Group, or a subclass with a planted bug.
+            # `parts.group` is the class Group, unless a mutation test has replaced it.
             group = self._broker.parts.group(name, self._offsets.generations.get(name, 0))
             self._groups[name] = group
         return group

@@ -19,7 +19,7 @@ def record_digest(record: Record) -> bytes:
 class PartitionLog:
     """The records at offsets [start, end), in memory and on disk. With `flush`, every append is synced."""
 
-    segments_class = Segments  # a planted bug can replace it
+    segments_class = Segments  # mutation tests replace this class
 
     def __init__(self, disk: DiskFiles, partition: int, records_per_segment: int, *, flush: bool) -> None:
         self.start = 0

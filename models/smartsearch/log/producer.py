@@ -108,7 +108,7 @@ class Producer:
         raise Timeout("no acknowledgement")
 
     def may_be_appended(self, refusal: str) -> bool:  # noqa: ARG002 - a duplicate may be accepted later
-        """Return whether a refused record might still reach the log. A planted bug overrides this."""
+        """Return whether a refused record might still reach the log. Mutation tests override this."""
         return True
 
     async def _send_once(self, template: m.Produce, leader: m.Leader, deadline: int) -> int:

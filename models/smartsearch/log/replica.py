@@ -1,7 +1,7 @@
 """One broker's replica of one partition: the leader and follower rules of Kafka's replication protocol.
 
 Records below the high watermark are committed. A plain `epoch` is the partition's leader epoch. Each rule is a small
-method, which a planted bug can override. Emitted events go to the simulator's checks.
+method, which mutation tests can override. Emitted events go to the simulator's checks.
 """
 
 from typing import TYPE_CHECKING
@@ -137,7 +137,7 @@ class Replica:
         return record.offset
 
     def append_internal(self, key: str, value: bytes) -> int:
-        """Append a record for the group coordinator and return its offset. It may not be committed yet."""
+        """Append a record for the group coordinator and return its offset. The record might still be uncommitted."""
         return self._append(
             m.Produce(
                 self.partition,

@@ -73,7 +73,7 @@ class Segments:
         return self._segments[0].base_offset if self._segments else 0
 
     def drop_before(self, start: int) -> None:
-        """Finish a move of the log start to `start` that a crash interrupted. Call this before `recover`."""
+        """Delete the segments before offset `start`, if a crash interrupted their deletion. Call before `recover`."""
         first = f"{self._prefix}{start:012d}"
         names = self._disk.names(self._prefix)
         old = [name for name in names if name < first]
