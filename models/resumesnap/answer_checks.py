@@ -1,5 +1,6 @@
 """Checks what ResumeSnap's gateway tells its clients: acknowledgements, refusals and results.
 
+A client submits a resume and a job description. The result is an outline, which external services (providers) generate.
 A user's epoch starts at 1, and each deletion of the user's data raises it. A restarted gateway repeats its events.
 """
 
@@ -15,7 +16,7 @@ MODEL_VERSIONS = (1, 2)
 
 
 def possible_results(submission: e.SubmissionConfirmed, providers: tuple[str, ...]) -> list[bytes]:
-    """Return the outlines that these providers can make of the submission, with any versions of their models."""
+    """Return the outlines that these providers can generate for the submission, one per pair of model versions."""
     job = m.digest("job", submission.job)
     if submission.recording:
         job = m.transcript(
@@ -31,7 +32,8 @@ def possible_results(submission: e.SubmissionConfirmed, providers: tuple[str, ..
 class AnswersTrue(Invariant):
     """An acknowledged id stands for one submission of one user, and a result is the outline for that submission.
 
-    The gateway refuses a submission for its quota only if the user's requests that have not failed use it up.
+    The gateway may refuse a submission for lack of quota only if the user has `quota` requests. Failed requests do
+    not count.
     """
 
     name = "answers-true"
@@ -78,9 +80,10 @@ class AnswersTrue(Invariant):
 
 
 class DeletionKept(Invariant):
-    """An acknowledged deletion has taken effect and is never undone. The gateway serves nothing from before it.
+    """An acknowledged deletion must take effect for good. The gateway must not serve data from before the deletion.
 
-    Clients number their deletions by their clocks. A clock fault of a client therefore excuses an ignored deletion.
+    A client uses its clock's time as a deletion's serial number, and the gateway ignores a deletion unless that number
+    has risen. A clock fault of a client therefore excuses an ignored deletion.
     """
 
     name = "deletion-kept"

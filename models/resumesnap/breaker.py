@@ -64,7 +64,7 @@ class Breaker:
         self.record_failure(now)
 
     def record_rejection(self, now: int) -> None:
-        """Do nothing: a call that the breaker itself rejects is not a failure. A planted bug overrides this."""
+        """Do nothing: a call that the breaker itself rejects is not a failure. Mutation tests override this."""
 
     def _open(self, now: int) -> None:
         self._opened_at, self._is_probing = now, False

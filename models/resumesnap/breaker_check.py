@@ -21,7 +21,7 @@ class Circuit:
     successes: deque[bool] = field(default_factory=lambda: deque(maxlen=RECENT_CALLS))
     opened_ns: int = 0  # on the worker's clock
     probe: Emitted | None = None  # the probe in flight
-    # The events that precede the end of a call:
+    # These two fields remember `Throttled` and `BreakerMoved` events until the `CallEnded` that follows them.
     is_throttled: bool = False
     moved_to: str = ""
 
@@ -34,7 +34,7 @@ class Circuit:
 
 
 class BreakerJustified(Invariant):
-    """A failure opens a breaker if half of the last 20 calls have failed, and there were at least 10 calls.
+    """After 10 or more calls, a failure must open the breaker if at least half of the last 20 calls have failed.
 
     The breaker blocks calls for 5 s. Then it admits one probe at a time, until one fails or three have succeeded.
     Status 429 counts as a success.

@@ -16,8 +16,9 @@ def faults_on_node(record: RunRecord, node: str, *kinds: str) -> list[tuple[int,
 
 
 class DeadlineKept(Invariant):
-    """No worker calls a service after its clock has passed the request's deadline. The gateway ends requests on time.
+    """A worker must not call a service once the worker's clock has passed the request's deadline.
 
+    The API gateway must end each request on time.
     Only faults of the gateway itself excuse a late end, and only for as long as they last. The tolerance is `grace` ns.
     """
 

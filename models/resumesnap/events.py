@@ -148,7 +148,7 @@ class ServiceCalled(Event, tag="Called"):
 
 
 class CallEnded(Event):
-    """An attempt to call a service ended, at `monotonic_ns` on the worker's clock. It may have had a healthy reply."""
+    """A call to a service ended, at `monotonic_ns` on the worker's clock. `healthy` means that it got a valid reply."""
 
     service: str
     healthy: bool

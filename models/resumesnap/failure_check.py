@@ -1,4 +1,4 @@
-"""Checks that ResumeSnap's gateway gives each accepted request its chance: a workflow, and its whole time limit."""
+"""Checks that ResumeSnap's gateway starts a workflow for each accepted request, and does not fail a request early."""
 
 from models.agentflow import Recorded, Started, StepScheduled, unpack
 from models.resumesnap.deadline_check import faults_on_node
@@ -52,7 +52,7 @@ class FailureJustified(Invariant):
         called_ns = {op.key: op.call_ns for op in record.history}
         for id_, ended in self._timed_out.items():
             accepted = self._accepted[id_]
-            # The acceptance is emitted after a sync or a restart, so only the client's call is surely earlier.
+            # Count from the client's call. A disk sync or a restart can delay `RequestAccepted` past the acceptance.
             due = called_ns.get(accepted.event.request, 0) + self._settings.time_limit(accepted.event.recording)
             if ended.t_ns < due - self._settings.grace and not faults_on_node(record, ended.node, "clock"):
                 sentence = f"{node_and_time(ended)} failed request {id_} without a cause"

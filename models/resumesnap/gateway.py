@@ -160,7 +160,7 @@ class Gateway(Actor):
         self._commit(EndRecord(message.id, status))
         return Ack(message.id)
 
-    # Rules that mutants (planted bugs) override
+    # Rules that mutation tests override
 
     def restore_deadlines(self) -> None:
         for id_ in self._requests:
@@ -169,7 +169,7 @@ class Gateway(Actor):
     def after_edit(self, user: UserRecord) -> UserRecord:
         return UserRecord(user.user, version=user.version + 1, epoch=user.epoch, serial=user.serial)
 
-    def request_id_for(self, caller: Caller, message: SubmitRequest) -> str:  # noqa: ARG002 - a mutant uses the caller
+    def request_id_for(self, caller: Caller, message: SubmitRequest) -> str:  # noqa: ARG002 - for mutation tests
         return f"{message.user}:{message.request}"
 
     def earlier_request(self, id_: str) -> AcceptedRequest | None:

@@ -100,8 +100,8 @@ class LoadBound(Invariant):
     def _bound_retries(self, emitted: Emitted[ServiceCalled], counts: CallCounts, prefix: str) -> None:
         """Check the retries of the last window against the budget.
 
-        First attempts earn the budget. The oldest retry in this window used budget that was earned in the previous
-        window. So first attempts are counted over both windows.
+        Each first attempt earns budget, which stays usable for the length of one window. A retry early in this window
+        can therefore use budget from the previous window. So first attempts are counted over both windows.
         """
         now = _worker_time(emitted)
         retries = sum(at > now - WINDOW + self._grace for at in counts.retries)
@@ -169,7 +169,7 @@ class Recovers(LivenessCheck):
         event = emitted.event
         # A user's epoch starts at 1 and increases whenever the user's data is deleted.
         if event.epoch <= self._user_epochs.get(event.user, 1):
-            return  # an edit, or a deletion that a restarted gateway repeats
+            return  # the user only edited the resume, or a restarted gateway has repeated an old event
         self._user_epochs[event.user] = event.epoch
         for id_ in self._requests_by_user.pop(event.user, []):
             if id_ not in self._ended:

@@ -27,7 +27,7 @@ APPLICATION_NODES = 3 + len(SERVICES)
 def build(system: System[Settings, Parts]) -> None:
     """Deploy the workflow engine, the application's nodes and one client per workload script."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     gateway, cache, extension, *services = system.servers[-APPLICATION_NODES:]
     nodes = Nodes(gateway, cache, dict(zip(SERVICES, services, strict=True)))
     workflow_server, _ = deploy(

@@ -79,7 +79,7 @@ class OneOutcome(Invariant):
             deleted_ns = self._epoch_began_ns.get((user, accepted.event.epoch + 1))
             if deleted_ns is not None and deleted_ns <= op.ret_ns:
                 continue  # The gateway hides the requests of a deleted user.
-            if not self._was_quota_released(user, op.call_ns, accepted.t_ns):  # If so, a later copy may have fitted.
+            if not self._was_quota_released(user, op.call_ns, accepted.t_ns):  # Freed quota can admit a duplicate.
                 sentence = f"{op.client} saw request {op.key} refused, but {node_and_time(accepted)} accepted it"
                 self.report_violation(max(op.ret_ns, accepted.t_ns), sentence, accepted, variant="refused-and-accepted")
 

@@ -43,7 +43,7 @@ class FinalStateRule:
 
 @dataclass(frozen=True)
 class Parts:
-    """The replaceable components. A mutant (planted bug) replaces one with a faulty subclass."""
+    """The replaceable components. A mutation test replaces one with a faulty subclass."""
 
     gateway: type[Gateway] = Gateway
     activities: type[Activities] = Activities

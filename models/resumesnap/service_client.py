@@ -80,10 +80,13 @@ class ServiceClient:
             failed_attempts += 1
             await self._worker.sleep(backoff)
 
-    # Rules that mutants (planted bugs) override
+    # Rules that mutation tests override
 
     async def pass_on(self, reply: ServiceReply, on_reply: Callable[[ServiceReply], Awaitable[None]]) -> None:
-        """Count the call as timed out if it is cancelled meanwhile. A half-open breaker would wait for it for ever."""
+        """Pass the reply to `on_reply`. If the task is cancelled meanwhile, report a timeout to the breaker.
+
+        Without that report, a half-open breaker would wait for ever for the outcome of its probe.
+        """
         is_done = False
         try:
             await on_reply(reply)

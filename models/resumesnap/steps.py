@@ -102,7 +102,7 @@ class Activities:
             return refused.reason.encode()
         return b""
 
-    # Rules that mutants (planted bugs) override
+    # Rules that mutation tests override
 
     def resume_version_of(self, request: AcceptedRequest) -> int:
         """Return the version of the resume to read."""
