@@ -1,4 +1,7 @@
-"""Checks of what the browser and the web server accept. They detect a wrong step even if no wrong entity results."""
+"""Checks which of a browser agent's actions and forms the browser and the web server accept.
+
+The checks detect a wrong step even if the server's data ends up correct.
+"""
 
 from models.agentflow import Recorded, StepScheduled, unpack
 from models.ui_navigator.events import ActAccepted, FormIssued, SaveAccepted
@@ -12,8 +15,8 @@ from sim.invariants import Invariant, node_and_time, sees
 class ActsAsPlanned(TaskCheck):
     """A page accepts only an action that the agent planned for that page.
 
-    Each render accepts one action, and a modal dialog blocks all but Escape. A submission needs the exact render that
-    the agent saw.
+    A page may accept at most one action each time it is rendered. While a modal dialog is open, it may accept only
+    Escape. It may accept a click on Submit only if it has not been rendered again since the agent saw it.
     """
 
     name = "acts-as-planned"
@@ -53,7 +56,10 @@ class ActsAsPlanned(TaskCheck):
 
 
 class FormsExpire(Invariant):
-    """The server accepts a form that it has issued, once. Under the contract, the form is younger than `act_within`."""
+    """The server may accept only forms that it has issued, and each of them only once.
+
+    If the setting `contract` is true, the server must also reject a form that is older than the duration `act_within`.
+    """
 
     name = "forms-expire"
     claim = "no form took effect twice or too late"

@@ -165,7 +165,7 @@ class Agent:
             await self.wait_for_save(snapshot)
         return ""
 
-    # Rules that mutants (planted bugs) override
+    # Rules that mutation tests override
 
     def submit_policy(self) -> Policy:
         return SINGLE_ATTEMPT

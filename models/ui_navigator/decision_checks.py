@@ -1,6 +1,7 @@
 """Checks that the browser agent's decisions follow from what its workflow history shows.
 
-Times are ns on the clock of the workflow server. The step "commit" submits the form, and "look" reads the list page.
+Each task of the agent creates one entity, such as a project, through a web form. The step "commit" submits the form,
+and "look" reads the page that lists the entities. Times are ns on the clock of the workflow server.
 """
 
 from collections import Counter
@@ -23,10 +24,11 @@ def _lists_entity(result: bytes, task_id: str) -> bool:
 
 
 class AbsenceVerified(TaskCheck):
-    """After a click on Submit, a task starts over or reports failure only if it has proof that the click had no effect.
+    """After a click on Submit, a task may start over or report failure only with proof that the click had no effect.
 
-    The proof is a list page without its entity, read at least `act_within + visible_within` later. A rejected click
-    needs that proof too, because the page may accept a duplicate. Without the server's contract there is no proof.
+    If the setting `contract` is true, a submitted entity is listed within `act_within + visible_within` or never.
+    The proof is then a list page that was read after that time and lacks the entity. If `contract` is false, no proof
+    is possible. A rejected click needs the proof too, because the page might accept a duplicate of the click.
     """
 
     name = "absence-verified"
@@ -79,10 +81,10 @@ class Progress:
 
 
 class StopsInTime(TaskCheck):
-    """A task begins no round of observing and planning after `time_max`, and leaves loops neither late nor early.
+    """A task must not begin a round of observing and planning after `time_max`, and must not loop for ever.
 
-    A loop is the same action three times in the same state of the page, or eight actions against modal dialogs. A task
-    goes through `recoveries_max` loops and gives up at the next one.
+    A loop is the same action three times in the same state of the page. Eight actions that close a modal dialog or are
+    blocked by one also count as a loop. A task must continue after `recoveries_max` loops, and give up at the next one.
     """
 
     name = "stops-in-time"

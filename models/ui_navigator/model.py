@@ -22,7 +22,7 @@ APPLICATION_NODES = 3
 def build(system: System[Settings, Parts]) -> None:
     """Deploy the workflow engine, the browser, the planner, the web server and the users."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     browser, planner, web_server = system.servers[-APPLICATION_NODES:]
     workflow_server, _ = deploy(
         system, settings, EngineParts(), program(settings, parts, browser, planner), APPLICATION_NODES

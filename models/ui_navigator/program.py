@@ -20,7 +20,7 @@ WORKFLOW_NAME = "task"
 
 @dataclass(frozen=True)
 class Parts:
-    """The replaceable components. A mutant (planted bug) replaces one with a faulty subclass."""
+    """The replaceable components. A mutation test replaces one with a faulty subclass."""
 
     agent: type[Agent] = Agent
     allow_list: type[ActionAllowList] = ActionAllowList
