@@ -127,10 +127,10 @@ def draw_shares(ax: "Axes", operations: Sequence[Timeline], bins: int = 12) -> "
 
 
 def draw_amplification(ax: "Axes", costs: Mapping[str, Sequence[Amplification]]) -> "Axes":
-    """Plot each run's retry amplification as a fraction of its cap.
+    """Plot each run's retry amplification as a fraction of its cap, the nominal maximum.
 
-    Amplification is the number of calls per piece of work. For calls between layers, the true limit is slightly above
-    the plotted cap: each caller is allowed one extra retry.
+    Amplification is the number of calls per piece of work. Calls between layers may slightly exceed their cap, because
+    each caller is allowed one extra retry.
     """
     names = list(dict.fromkeys(cost.name for run_costs in costs.values() for cost in run_costs))
     height = 0.8 / len(costs)

@@ -101,7 +101,7 @@ def _answered_without_expert() -> Predicate:
 
 
 def _entered_without_one_organisation() -> Predicate:
-    """Match when three organisations have a ledger entry, while the fourth is at least two entries behind."""
+    """Match when three organisations have the same ledger entry, while the fourth is at least two entries behind."""
     heads: dict[str, int] = {}  # the highest ledger position (epoch) that each organisation has
 
     def reached(emitted: Emitted) -> bool:

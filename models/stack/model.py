@@ -185,8 +185,8 @@ class StackBuilder:
     ) -> None:
         """Build a layer with its own model.
 
-        `System` accepts custom parts only inside a `Mutant`. So the parts are wrapped in one, although they are not a
-        bug.
+        `System` accepts custom parts only inside a `Mutant`, the object that describes a bug for mutation tests. So the
+        parts are wrapped in one, although they are correct.
         """
         composed = Mutant("composed", "the parts that the stack chose for this layer", breaks=(), part=parts)
         layer = self._layers[name] = System(name, servers, parameters, composed)
@@ -286,7 +286,7 @@ LAYER_MODELS = (
     ("serving/", llm_cache.MODEL),
     ("agreement/", bft.MODEL),
 )
-"""Each layer's model and prefix. The stack prefixes the names of the layer's checks, landmarks, roles and mutants."""
+"""Each layer's model and prefix. The stack puts the prefix before the names of the layer's checks, roles and so on."""
 
 
 def _group_checks(*groups: str) -> dict[str, CheckFactory]:

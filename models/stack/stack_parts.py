@@ -29,7 +29,7 @@ from models.stack.workflows.rollouts import RolloutWorkflow
 
 @dataclass(frozen=True)
 class StackParts:
-    """The defaults are the correct implementations. A mutant (a planted bug) replaces one of them."""
+    """The defaults are the correct implementations. A mutation test replaces one of them."""
 
     store: StoreParts = StoreParts()
     search: smartsearch.Parts = smartsearch.Parts()

@@ -14,7 +14,7 @@ GENERATIONS_MAX = 3
 
 
 class DeadlineKept(Invariant):
-    """No call starts and no answer arrives after the deadline of its client operation.
+    """After the deadline of a client's operation, no call may start for it and no answer may arrive.
 
     Time under a fault does not count, because a node cannot know how long a fault has delayed a message.
     """

@@ -137,7 +137,7 @@ class CheckpointReadable(Invariant):
     def __init__(self) -> None:
         self._etags: dict[str, str] = {}
         self._newest: dict[int, dict[int, int]] = {}
-        """The newest acknowledged step, by job and attempt. A step is the amount of work done, in ns."""
+        """The newest acknowledged step, by job and attempt. A step is the job's running time so far, in ns."""
         self._acknowledged: dict[str, Emitted] = {}
 
     @sees(veristore.ObjectCommitted)
@@ -183,7 +183,7 @@ class CheckpointReadable(Invariant):
 class NoStaleRouting(Invariant):
     """A router stops using an engine's old epoch soon after the engine has reserved memory for a newer one.
 
-    The limit is the router's heartbeat timeout plus one second. Any fault restarts this time.
+    The limit is the router's heartbeat timeout plus one second. The router gets that time anew after each fault.
     """
 
     name = "no-stale-routing"

@@ -77,7 +77,7 @@ class AnchorLedger(bft.Service):
     def _join_if_needed(self) -> None:
         """Join the current epoch if offers are still pending, or if messages for it arrived early.
 
-        Waiting is not safe: there might be no further message to trigger the join.
+        The party must not wait for another message to trigger the join, because none might come.
         """
         has_offers = any(offer.n > self.last_batch(offer.organisation) for offer in self._offers.values())
         if has_offers or self.epoch in self._epochs_with_messages:

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class StoreParts:
-    """A planted bug replaces a part of Raft, a part of VeriStore, or the replica that joins them."""
+    """A mutation test replaces a part of Raft, a part of VeriStore, or the replica that joins them."""
 
     group: raft.Parts = raft.Parts()
     store: veristore.Parts = veristore.Parts()

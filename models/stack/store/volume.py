@@ -16,7 +16,7 @@ from sim import Message
 from sim.invariants import tag_of
 
 M = TypeVar("M", bound=Message)
-EXTENT_MAX = 1900  # bytes; four extents with their keys fill a batch
+EXTENT_MAX = 1900  # bytes; four extents with their keys fill one batch of writes to VeriStore
 
 
 class Volume:

@@ -164,7 +164,10 @@ class QuestionWorkflow:
         return Sources(tuple(cited), prompt_of(texts, args.question), degraded=())
 
     async def find(self, attempt: Attempt, args: QuestionInput, scope: CallScope) -> list[tuple[int, int]]:
-        """Return (document, publishing attempt) for each search result that is READY (searchable)."""
+        """Return the search results that are READY (searchable).
+
+        Each result is a document and the number of the ingestion attempt that published it.
+        """
         matches = []
         for doc in await self.search(attempt, args, scope):
             status = await self.status_if_ready(attempt, args, doc, scope)
@@ -193,7 +196,7 @@ class QuestionWorkflow:
     async def _read(
         self, attempt: Attempt, args: QuestionInput, doc: int, ingestion_attempt: int, scope: CallScope
     ) -> tuple[Cited, bytes]:
-        """Read a document's vector object to get the digest of its text, then read the text."""
+        """Read a document's text. Its key comes from a digest, which is stored with the document's embeddings."""
         objects = self._wiring.cached_object_client(attempt)
         key = documents.vectors_key(doc, ingestion_attempt)
         vectors = await objects.get(scope.child_context(f"{doc}/vectors"), args.tenant, key)

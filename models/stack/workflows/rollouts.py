@@ -146,7 +146,7 @@ class RolloutWorkflow:
         return b"withdrawn"
 
     async def needs_rollback(self, attempt: Attempt, release: int) -> bool:  # noqa: ARG002
-        """Return True, because an unacknowledged swap may still take effect. A planted bug overrides this."""
+        """Return True, because an unacknowledged swap may still take effect. Mutation tests override this."""
         return True
 
     async def request_version(self, attempt: Attempt, version: int) -> int:
