@@ -3,9 +3,9 @@
 Every site (shop or office) has a feed, a numbered list of order events. The tab polls each feed and keeps a cursor, the
 number of the last entry that it has processed.
 
-The tab writes cursors and announcements atomically to local storage. A stored order counts as announced. The tab then
-emits `OrderAnnounced` for the checks, but a reload might come first. So after a reload, the tab emits that event again
-for every stored order.
+The tab writes cursors and announcements atomically to local storage. A stored order counts as announced. After the
+write, the tab emits `OrderAnnounced` for the checks. A reload between those two steps would lose the event, so a
+reloaded tab emits it again for every stored order.
 """
 
 import msgspec
@@ -85,7 +85,7 @@ class Admin(Actor):
         return cursor < 0 or page.after <= cursor
 
     def new_entries(self, source: str, page: FeedPage, *, is_first: bool) -> list[FeedEntry]:  # noqa: ARG002
-        """Return the entries to announce. Pages may overlap. Only a planted bug uses `is_first`."""
+        """Return the entries to announce. Pages may overlap. Only mutation tests use `is_first`."""
         cursor = self.cursor(source)
         unseen = [entry for entry in page.entries if entry.number > cursor and entry.kind == "placed"]
         return [entry for entry in unseen if entry.order not in self.tab.announced]

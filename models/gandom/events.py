@@ -205,7 +205,7 @@ class FeedAppended(Event, tag="Entry"):
 
 
 class FeedBegun(Event):
-    """A site told a new tab to start reading the feed after entry number `after`."""
+    """A site told an admin's new tab to start reading the feed after entry number `after`."""
 
     admin: str
     site: str

@@ -231,7 +231,7 @@ class FeedRequest(Message, tag="FeedAsk"):
 
 
 class PendingOrdersRequest(Message, tag="PendingAsk"):
-    """Asks for the paid orders that staff has not accepted yet. Only a tab with a planted bug sends it."""
+    """Asks for the paid orders that staff has not accepted yet. Only mutation tests send this request."""
 
 
 class FeedPage(Message):

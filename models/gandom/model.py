@@ -24,7 +24,7 @@ SITES_MIN = 2
 
 def build(system: System[Settings, Parts]) -> None:
     settings = system.parameters
-    parts = system.parts(Parts())  # the classes of the components; a scenario may replace one with a planted bug
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     topology = assign_roles(system.servers, settings)
     for name in topology.sites:
         system.server(name, partial(Site, settings, topology, parts))

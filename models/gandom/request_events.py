@@ -1,4 +1,7 @@
-"""The events with which the bakery's nodes report what they ask of each other. No journal record holds them."""
+"""Events that tell the checks about requests between the bakery's nodes. These events are not stored on disk.
+
+A site is a storefront or the office. The provider is the payment provider.
+"""
 
 from models.gandom.domain.ledger import Vector
 from sim import Event
@@ -12,14 +15,14 @@ class StockRequested(Event):
 
 
 class RevocationRequested(Event):
-    """A site whose ledger has the version `vector` wants an order closed, because its items are missing."""
+    """A site wants an order closed because the order's items are missing. `vector` is the site's ledger version."""
 
     order: str
     vector: Vector
 
 
 class WebhookQueued(Event):
-    """The provider owes a site the webhook with this id. A restart repeats the events of pending webhooks."""
+    """The provider queued the webhook whose id is `event`. A restart repeats this for each pending webhook."""
 
     event: str
 

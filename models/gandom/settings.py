@@ -64,7 +64,7 @@ class Settings(Parameters):
     webhook_cap: Duration = 1 * HOUR
     """The longest backoff between attempts of a webhook. The provider retries for three days."""
     bad_cards: Probability = 0
-    """The probability that a customer uses a card that is declined, in addition to the usual share of such cards."""
+    """The share of payments with a card that is sure to be declined. The others draw from the usual mix of cards."""
     double_click: Probability = 10 * PERCENT
     """The probability that a person submits a request twice."""
     double_scan: Probability = 10 * PERCENT

@@ -33,7 +33,7 @@ class Session:
         return f"{self.client.name}.{self.new_number()}"
 
     def new_number(self) -> str:
-        """Return an id that is unique for this client only."""
+        """Return this client's next serial number. Other clients use the same numbers."""
         self._serial += 1
         return str(self._serial)
 
@@ -98,5 +98,5 @@ class Session:
 
 
 def _id_of(request: Place | Sell | Waste | Edit) -> str:
-    """Customers number their own requests, so the id of an order's request includes the customer."""
+    """Return the request's id. For `Place`, prefix the customer's name, because customers use the same numbers."""
     return f"{request.customer}/{request.request_id}" if isinstance(request, Place) else request.request_id

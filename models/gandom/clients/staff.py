@@ -59,7 +59,8 @@ class Staff:
         kind = "count" if is_physical_count else "edit"
         # The version vector tells the office which version of the stock the staff member read.
         edit = Edit(f"{kind}/{session.new_id()}", step.key, new_level, stock.vector, is_physical_count)
-        taken = 0 if is_physical_count else stock.on_hand - new_level  # A count needs no rights.
+        # The office never refuses a physical count for lack of stock, so a count requests no items.
+        taken = 0 if is_physical_count else stock.on_hand - new_level
         session.client.emit(StockRequested(edit.request_id, ((step.key, taken),)))
         with session.client.operation(kind, key=step.key, arg=new_level) as operation:
             operation.ok((await session.call_with_retries(session.topology.office, edit)).quantity)

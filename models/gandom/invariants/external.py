@@ -51,7 +51,7 @@ class AnnouncedEach(Invariant):
 
     @sees(FeedBegun)
     def begun(self, emitted: Emitted[FeedBegun]) -> None:
-        """A new tab may skip only the orders that are closed."""
+        """A new tab may skip only closed orders: collected, cancelled, expired or refunded ones."""
         event = emitted.event
         for entry in self._feeds.get(event.site, [])[: max(0, event.after)]:
             if entry.event.order not in self._closed_orders:
@@ -129,7 +129,7 @@ class ScanOnce(Invariant):
     """The stock that the shops have booked matches the boxes and suppliers' files that arrived.
 
     Unlabelled ("loose") boxes cannot be told apart. The shop books them up to the quantity on the supplier's delivery
-    note. Each invalid line of a file goes to review once.
+    note. Each invalid line of a file must go to manual review once.
     """
 
     name = "scan-once"
@@ -142,7 +142,7 @@ class ScanOnce(Invariant):
         self._declared_quantities: dict[tuple[str, str], int] = {}
         self._unlabelled: dict[tuple[str, str], int] = {}
         self._received: dict[str, int] = {}
-        self._unlabelled_scans: dict[tuple[str, int], ScanQueued] = {}  # those that are not uploaded yet
+        self._unlabelled_scans: dict[tuple[str, int], ScanQueued] = {}  # scans that await their upload
         self._uploaded_scans: set[tuple[str, int]] = set()
         self._uploaded: dict[tuple[str, str], int] = {}  # unlabelled items, by (delivery, SKU)
         self._reviews: dict[str, Emitted] = {}
@@ -168,7 +168,7 @@ class ScanOnce(Invariant):
 
     @sees(ReviewRequested)
     def review_requested(self, emitted: Emitted[ReviewRequested]) -> None:
-        """A restarted shop repeats all its events, so two records are two events of one incarnation."""
+        """A restarted shop emits its old events again. So a repeat counts only if no restart lies in between."""
         earlier, self._reviews[emitted.event.item] = self._reviews.get(emitted.event.item), emitted
         if earlier is not None and earlier.incarnation == emitted.incarnation:
             sentence = f"{emitted.event.item} went to review twice: {node_and_time(earlier)}, {node_and_time(emitted)}"

@@ -1,4 +1,7 @@
-"""Checks that the bakery turns a customer away, or closes an order, only for a true reason."""
+"""Checks that the bakery turns a customer away, or closes an order, only for a true reason.
+
+A site is a storefront or the office. Each site may sell only its own share of the stock, called its rights.
+"""
 
 from collections import Counter
 
@@ -15,7 +18,7 @@ FIRST_INCARNATION = 1
 
 
 class RefusalsJustified(Invariant):
-    """A site refuses a request for lack of stock only if its rights do not cover the request."""
+    """A site may refuse a request for lack of stock only if its rights do not cover the request."""
 
     name = "refusals-justified"
     claim = "no site refused a request that its rights covered"
@@ -35,7 +38,7 @@ class RefusalsJustified(Invariant):
 
     @sees(RefusalStored)
     def refused(self, emitted: Emitted[RefusalStored]) -> None:
-        # A restarted site repeats its old refusals before it reports any totals.
+        # A restarted site emits its old refusals again before it reports its rights. Those repeats are skipped here.
         totals, lines = self._totals.get((emitted.node, emitted.incarnation)), self._lines.get(emitted.event.key)
         if totals is None or lines is None:
             return
@@ -49,10 +52,11 @@ class RefusalsJustified(Invariant):
 
 
 class ClosingsJustified(Invariant):
-    """An order is cancelled or refunded only if its customer or staff asked for that, or if its items are missing.
+    """An order may be cancelled or refunded only on request, or because a stock count found its items missing.
 
-    Missing items cost an order only when the site knows of no free stock. The newest unpaid order goes first, and then
-    the newest paid one. A site never deducts more items than are missing.
+    A site may close (revoke) an order for missing items only if it knows of no stock that is still for sale. It must
+    choose the newest unpaid order, or the newest paid one if none is unpaid. It must not deduct more items from the
+    stock than are missing.
     """
 
     name = "closings-justified"
@@ -99,7 +103,8 @@ class ClosingsJustified(Invariant):
 
     def at_end(self, record: RunRecord) -> None:
         asked = {(op.f, op.arg) for op in record.history if op.f in ("cancel", "reject")}
-        # A crash can lose the event of a site's own revocation, and keep its effect.
+        # A site can revoke one of its own orders and crash before it emits `RevocationRequested`. So skip the orders of
+        # a site that has found items missing and has restarted.
         unsure = {found.node for found in self._shortfalls.values() if found.incarnation > FIRST_INCARNATION}
         for order, closing in self._closings.items():
             may_cancel = closing.event.before not in (ACCEPTED, READY)

@@ -127,7 +127,10 @@ class RepliesMatchRecords(Invariant):
                 self.report_violation(latest, sentence, *earlier, variant="cancel-lost")
 
     def _check_requested_states(self, record: RunRecord) -> None:
-        """A request for a state succeeds only with that state. Only an order that staff accepted refuses a cancel."""
+        """If a request to move an order to some state succeeds, the reply must show that state.
+
+        The shop may refuse a cancellation only if staff have accepted the order.
+        """
         for op in record.history:
             requested = op.arg[1] if op.f == "serve" and isinstance(op.arg, tuple) else _REQUESTED_STATES.get(op.f)
             if requested and op.outcome == "ok" and op.result != requested:

@@ -1,4 +1,8 @@
-"""Checks that the bakery's sites finish their work on the stock in the settle phase, when all faults are healed."""
+"""Checks that the bakery's sites finish their work on the stock in the settle phase, when all faults are healed.
+
+A site is a storefront or the office. Each site may sell only its own share of the stock: one item per right that it
+holds. A shortfall is a number of items that a stock count found missing, and that the site has yet to deduct.
+"""
 
 from models.gandom.domain.ledger import Movement
 from models.gandom.events import PeerReachable, PeerUnreachable, ShortfallFound, TotalsReported
@@ -11,10 +15,11 @@ from sim.invariants import LivenessCheck, node_and_time, sees
 
 
 class StockSettles(LivenessCheck):
-    """A run does not end at rest while the sites still have work on the stock.
+    """The sites must not be idle at the end of a run while they still have work on the stock.
 
-    Missing items are deducted as long as there is free stock or an order to revoke. No site stays below its low-water
-    mark while a peer has two rights more. No site goes on taking a healthy peer for unreachable.
+    A site must deduct a shortfall as long as there is stock for sale or an order that it can close. A site's rights
+    must not stay below `settings.low` while a peer has at least two more. A site must not keep treating a healthy peer
+    as unreachable.
     """
 
     name = "stock-settles"
@@ -87,7 +92,11 @@ class StockSettles(LivenessCheck):
             self.report_violation(record.end_ns, sentence, variant="rights-stuck")
 
     def _check_contact(self, record: RunRecord) -> None:
-        """A message keeps a peer reachable for more than a round, so losses explain every second round at most."""
+        """Report a peer that was unreachable throughout the last sync rounds, or became so in over 3/4 of them.
+
+        Each message keeps its sender reachable for more than one round. Random message loss can therefore make a peer
+        newly unreachable in at most half of the rounds.
+        """
         rounds = 2 * SYNC_ROUNDS_ALLOWED
         since_ns = record.end_ns - rounds * self._settings.sync
         if since_ns < record.settle_ns:

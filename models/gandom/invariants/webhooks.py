@@ -1,4 +1,4 @@
-"""Checks how the bakery's sites receive the payment provider's webhooks (Stripe, "Webhooks")."""
+"""Checks how the bakery's sites (shops) receive the payment provider's webhooks (Stripe, "Webhooks")."""
 
 from models.gandom.events import WebhookSeen
 from models.gandom.request_events import WebhookAcknowledged, WebhookArrived, WebhookQueued
@@ -11,9 +11,9 @@ RETRIED_FOR = 3 * 24 * 3600 * SECOND
 
 
 class WebhooksOnce(Invariant):
-    """A site processes each webhook once, before it acknowledges it, and only under a signature that is recent.
+    """A site must process each webhook once, and acknowledge it only afterwards. The signature must be recent.
 
-    After all faults are healed, every pending webhook is processed within `within_ns`.
+    After all faults are healed, every pending webhook must be processed within `within_ns`.
     """
 
     name = "webhooks-once"
@@ -41,7 +41,7 @@ class WebhooksOnce(Invariant):
 
     @sees(WebhookSeen)
     def processed(self, emitted: Emitted[WebhookSeen]) -> None:
-        """A restarted site repeats all its events, so two records are two events of one incarnation."""
+        """A restarted site emits its old events again. So a repeat counts only if no restart lies in between."""
         webhook = emitted.event.event
         earlier, self._processed[webhook] = self._processed.get(webhook), emitted
         if earlier is not None and earlier.incarnation == emitted.incarnation:
@@ -64,7 +64,7 @@ class WebhooksOnce(Invariant):
             if webhook in self._processed or record.down or due > min(record.end_ns, queued.t_ns + RETRIED_FOR):
                 continue
             stale = self._last_stale_arrival.get(webhook)
-            # A clock that froze or drifted stays wrong, and then no signature looks recent.
+            # A clock can stay wrong after its fault has ended. The site then rightly refuses every signature.
             if not (had_clock_fault and stale is not None and stale.t_ns >= record.settle_ns):
                 sentence = f"webhook {webhook} ({node_and_time(queued)}) was not processed by {format_ns(due)}"
                 self.report_violation(due, sentence, queued, stale, variant="never-processed")

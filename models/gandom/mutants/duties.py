@@ -1,4 +1,7 @@
-"""Planted bugs in which a bakery site acts without a reason, or neglects a duty."""
+"""Planted bugs in which a bakery site (a storefront or the office) acts without a reason, or neglects a duty.
+
+A site may sell or deduct only its own share of the stock: one item per right that it holds.
+"""
 
 import msgspec
 from typing_extensions import override
@@ -49,7 +52,7 @@ class KeepsLastItem(Reservations):
     scenario="mutants/shelf-empty",
 )
 class RevokesFirst(Stocktaking):
-    """Closes an order for missing items, although other sites still have free stock."""
+    """Closes an order for missing items, although other sites still have stock for sale."""
 
     @override
     def tick(self) -> None:

@@ -28,7 +28,7 @@ class Checkout:
     async def place(self, caller: Caller, place: Place) -> None:
         """Reply to an order request. Everything after the sleep is atomic."""
         site = self._site
-        stock_snapshot = self.reservations.snapshot()  # Only a planted bug relies on this stale value.
+        stock_snapshot = self.reservations.snapshot()  # Only mutation tests use this stale value.
         await site.sleep(site.random.between(*HANDLING_DELAY_MS) * MS)
         error = site.pricing.validation_error(place.lines)
         if error:
@@ -79,4 +79,4 @@ class Checkout:
         site.reply(caller, reply)
 
     def before_commit(self, transaction: Transaction, order: Order) -> None:
-        """Do nothing. A planted bug overrides this."""
+        """Do nothing. Mutation tests override this."""

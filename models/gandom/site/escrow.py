@@ -41,7 +41,7 @@ class Escrow:
         return stage == RECEIVED
 
     def on_duplicate(self, entry: LedgerEntry) -> None:
-        """Ignore a duplicate entry. A planted bug overrides this."""
+        """Ignore a duplicate entry. Mutation tests override this."""
 
     def report_demand(self, sku: str, quantity: int) -> None:
         self._demand[sku] = max(quantity, self._demand.get(sku, 0))

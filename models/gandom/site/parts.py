@@ -1,4 +1,4 @@
-"""The replaceable components of the bakery. A mutant (a planted bug) replaces a component with a faulty subclass."""
+"""The replaceable components of the bakery. A mutation test replaces one with a faulty subclass."""
 
 from dataclasses import dataclass
 

@@ -108,7 +108,7 @@ class Payments:
         return stored not in (close_reason, CANCEL)
 
     def before_closing(self, transaction: Transaction, order: Order) -> None:
-        """Do nothing. A planted bug overrides this."""
+        """Do nothing. Mutation tests override this."""
 
     # Calls to the provider
 

@@ -29,7 +29,7 @@ class Reservations:
         return {sku: self.escrow.rights_to_sell(sku) for sku in self._site.pricing.skus}
 
     def available(self, sku: str, snapshot: RightsSnapshot) -> int:  # noqa: ARG002
-        """Return the current rights. Only a planted bug uses the stale snapshot."""
+        """Return the current rights. Only mutation tests use the stale snapshot."""
         return self.escrow.rights_to_sell(sku)
 
     def first_unavailable(self, lines: tuple[Line, ...], snapshot: RightsSnapshot) -> Line | None:

@@ -59,7 +59,7 @@ class Sync:
         serials = dict(site.ledger.vector)  # the sequence number of the last entry that we have from each site
         for entry in batch.entries:
             if entry.serial <= serials[entry.site]:
-                self.escrow.on_duplicate(entry)  # does nothing, unless a planted bug overrides it
+                self.escrow.on_duplicate(entry)  # does nothing, unless a mutation test overrides it
             elif entry.serial == serials[entry.site] + 1:
                 serials[entry.site] += 1
                 transaction.add(entry)
