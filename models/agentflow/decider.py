@@ -25,7 +25,7 @@ class Decider(Actor):
     def __init__(self, store: str, settings: EngineSettings, parts: EngineParts, program: Program) -> None:
         self._store = store
         self._settings = settings
-        self._parts = parts  # the classes of the engine's components, which a planted bug may replace
+        self._parts = parts  # the classes of the engine's components, which mutation tests replace
         self._program = program
 
     def on_start(self) -> None:

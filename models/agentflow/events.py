@@ -49,7 +49,7 @@ class HeartbeatTaken(Event):
 
 
 class ProgressResumed(Event):
-    """An attempt at a step that sends heartbeats begins with these details of earlier attempts."""
+    """An attempt begins with `details`, the progress that an earlier attempt reported in its last heartbeat."""
 
     run: str
     step: int

@@ -7,7 +7,7 @@ from models.agentflow.history import Command, Entry, Policy
 from sim import Message, Request
 
 CONFLICT = "conflict"
-"""A run with this id already exists and has a different input."""
+"""A run with this id already exists and has a different workflow or input."""
 UNKNOWN_RUN = "unknown run"
 CLOSED = "closed"
 """The run has ended."""

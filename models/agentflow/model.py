@@ -19,7 +19,7 @@ from sim import Model, System
 def build(system: System[Settings, Parts]) -> None:
     """Deploy the engine, the services and one client per workload script."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     services = system.servers[-settings.services :]
     store, service_nodes = deploy(system, settings, parts.engine, program(settings, services), others=settings.services)
     for name in service_nodes:

@@ -33,7 +33,7 @@ class Saga:
         """Return the steps that have a compensation and were ever started.
 
         This includes refused steps, because the service may still accept a delayed duplicate of the request. The
-        compensation leaves a tombstone that blocks such a duplicate.
+        compensation makes the service store a tombstone, which blocks such a duplicate.
         """
         return [step for step in steps if step.command.undo and step.has_begun]
 

@@ -67,13 +67,13 @@ class Settings(EngineSettings):
     invalid: Probability = 0
     """A workflow gets an input that services reject with a non-retryable error."""
     declined: Probability = 0
-    """The payment of a `trip`, which is its pivot, fails with a non-retryable error."""
+    """In the `trip` workflow, the payment (the saga's point of no return) fails with a non-retryable error."""
     undo_invalid: bool = False
-    """Whether a compensation that `fails` gets the error that is non-retryable for ordinary steps."""
+    """Whether a service refuses a compensation (see `fails`) with the error that ends an ordinary step's retries."""
     cancels: Probability = 0
     """A client cancels a workflow of any kind within three seconds of its start."""
     notes: Probability = 0
-    """A client sends a workflow signals of a second name, which no workflow consumes."""
+    """A client also sends signals named `note` to a workflow. No workflow consumes them."""
     upgrade_at: Duration = 0
     """When deciders switch to a version of the `chain` workflow that has one more step; 0s means never."""
     rollback_at: Duration = 0

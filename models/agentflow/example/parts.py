@@ -8,7 +8,7 @@ from models.agentflow.server.parts import EngineParts
 
 @dataclass(frozen=True)
 class Parts:
-    """A mutant (planted bug) replaces one component with a faulty subclass."""
+    """A mutation test replaces one component with a faulty subclass."""
 
     engine: EngineParts = field(default_factory=EngineParts)
     ledger: type[Ledger] = Ledger

@@ -10,7 +10,7 @@ INVALID = "invalid"
 INVALID_MARKER = b"bad"
 """Every service rejects an order (a request's payload) that contains this marker."""
 DECLINED_MARKER = b"overdrawn"
-"""A service rejects a payment that contains this marker. The earlier steps of the workflow succeed."""
+"""A service rejects a payment that contains this marker. Other requests with the marker are served as usual."""
 
 
 class Served(Message):

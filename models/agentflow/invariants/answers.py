@@ -26,9 +26,9 @@ class Workflow:
 class RepliesMatchHistory(HistoryCheck):
     """A request to start, signal or cancel a run is in the history if and only if the store accepted it.
 
-    A client receives the recorded status and result. A start is refused only if it conflicts, and a signal or cancel
-    only if the workflow has ended. After a cancel, new steps start only if the saga has already scheduled its pivot
-    (point of no return).
+    A client must receive the recorded status and result. The store may refuse a start only if the run id is in use
+    with another input or workflow. It may refuse a signal or cancel only if the workflow has ended. After a cancel, new
+    steps may start only if the saga has already scheduled its pivot (point of no return).
     """
 
     name = "answers-true"
@@ -98,7 +98,7 @@ class RepliesMatchHistory(HistoryCheck):
             workflow, error = self._workflows.get(str(op.key)), ""
             if workflow is None:
                 error = "has started, but it has no history"
-            elif op.f == "start" and op.arg == "other":  # the client reused the run id with a different input
+            elif op.f == "start" and op.arg == "other":  # the client reused the run id with another input or workflow
                 error = "has started with a second input"
             elif op.f == "end" and op.result != workflow.status:
                 error = f"is {op.result}, but it is {workflow.status or 'open'}"

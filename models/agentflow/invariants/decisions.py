@@ -114,7 +114,7 @@ class StartOnce(Invariant):
 
     def at_end(self, record: RunRecord) -> None:
         for op in record.history:
-            # `f` is the operation's name. "other" marks a start that reuses a run id with a different input.
+            # `f` is the operation's name. "other" marks a start that reuses a run id with another input or workflow.
             if op.f == "start" and op.arg == "other" and op.outcome == "ok":
                 sentence = f"{op.client} started {op.key} a second time, with another input"
                 self.report_violation(op.ret_ns or record.end_ns, sentence, variant="two-inputs")

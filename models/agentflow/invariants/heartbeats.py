@@ -12,9 +12,9 @@ AttemptId = tuple[str, int, int]
 
 
 class HeartbeatsKept(HistoryCheck):
-    """An attempt times out when its own heartbeats stop, and not before, even across a restart of the store.
+    """An attempt's heartbeat timeout must fire when its heartbeats stop, and not before, even if the store restarts.
 
-    The next attempt begins with the details of the last heartbeat.
+    Each heartbeat carries `details`, the activity's progress. The next attempt must begin with the latest details.
     """
 
     name = "heartbeats-kept"

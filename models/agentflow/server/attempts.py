@@ -74,7 +74,7 @@ class Attempts:
         retry_at = self.retry_at(step) if timeout_type in (START_TO_CLOSE, HEARTBEAT) else 0
         self._run_log.commit(run.id, (h.StepTimedOut(step.id, step.attempt, timeout_type, retry_at),))
 
-    # Rules that mutants (planted bugs) override
+    # Rules that mutation tests override
 
     def is_running_attempt(self, step: Step, token: Token) -> bool:
         return step.status == STARTED and step.attempt == token.attempt

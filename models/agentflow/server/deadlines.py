@@ -37,7 +37,7 @@ class Deadlines:
         return overdue
 
     def after_restart(self, run: RunState) -> None:
-        """Hook for mutants (planted bugs); does nothing."""
+        """Do nothing. Mutation tests override this."""
 
     def watch(self, run: RunState) -> None:
         """Queue the earliest deadline of this run."""
