@@ -93,7 +93,10 @@ class CasLost(Event):
 
 
 class ProbeAnswered(Event):
-    """The store answered a request whose right answer the API fixes. `uploads` are those that the probe has opened."""
+    """The store answered a request of a probe, which is a test sequence whose correct answers are known.
+
+    `uploads` holds the ids of the uploads that the probe has opened so far.
+    """
 
     request: str
     expected: str
@@ -102,7 +105,10 @@ class ProbeAnswered(Event):
 
 
 class SweepStage(Event):
-    """A pass of garbage collection over the `chunks` or the `uploads` of a store begins, or has reached the end."""
+    """A garbage collection pass over a store begins or, with `has_ended`, is complete.
+
+    `what` is "chunks" or "uploads".
+    """
 
     store: str
     what: str

@@ -20,7 +20,7 @@ from sim import Actor, Model, System
 def build(system: System[Settings, Parts]) -> None:
     """Deploy an independent store on each node, and the clients. With `standby`, the last node replicates the first."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes, with any planted bug swapped in
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     first, *others = system.servers
     standby = others.pop() if settings.standby and others else ""
     system.server(first, partial(StoreNode, settings, parts, standby=standby))

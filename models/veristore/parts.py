@@ -1,4 +1,4 @@
-"""The replaceable components of a store. A mutant (a planted bug) replaces one of them with a faulty subclass."""
+"""The replaceable components of a store. A mutation test replaces one of them with a faulty subclass."""
 
 from dataclasses import dataclass
 

@@ -18,8 +18,9 @@ class Settings(ClientSettings):
     marks: Literal["late", "early", "synced"] = "late"
     """A mark notes that a log record is durable, so that recovery can tell a corrupt record from a torn write.
 
-    A late mark is synced by the next fsync, which comes after the reply. An early mark is synced with its record, which
-    suits replicated logs. With `synced`, each group commit waits for a second fsync, for its marks.
+    With `late`, a mark is synced by the next fsync, after the store has replied. With `early`, it is synced with its
+    record, which suits replicated logs. With `synced`, each group commit syncs its marks by a second fsync, and only
+    then replies.
     """
     mark_idle: Duration = 5 * MS
     """The idle time after which pending marks get an fsync of their own."""

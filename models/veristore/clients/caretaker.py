@@ -12,7 +12,10 @@ SWEEP_LIMIT = 20
 
 
 class Caretaker:
-    """Runs inside a client, and serves one store. If `store` names it, the checks learn of each pass."""
+    """Runs inside a client, and serves one store.
+
+    If the store's name is given as `store`, each garbage collection pass emits events for the checks.
+    """
 
     def __init__(self, actor: Actor, port: StoreConnection, settings: ClientSettings, store: str = "") -> None:
         self._store = store

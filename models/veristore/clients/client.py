@@ -35,14 +35,14 @@ VERBS = {
     "multipart": 1,
     "multipart-if": 1,
     "multipart-abort": 1,
-    "probe": 0,  # sends invalid and unusual requests on keys of its own
+    "probe": 0,  # sends invalid and unusual requests on keys that nothing else uses
 }
 """The operations that a workload can use, each with its number of arguments after the key."""
 
 
 @dataclass(frozen=True)
 class ClientParts:
-    """The components of a client that a mutant (a planted bug) can replace."""
+    """The components of a client that mutation tests replace."""
 
     conditional: type[ConditionalPut] = ConditionalPut
 

@@ -52,8 +52,8 @@ class ConditionalPut:
                     raise Timeout(refusal.reason) from None
                 raise
             try:
-                # `judged` tells the store that the precondition held before the upload. If it fails now, the status is
-                # 409.
+                # `judged` tells the store that the precondition held before the upload. If the precondition fails now,
+                # the status is 409.
                 return commit_result(
                     await location.connection.ask(commands.CommitPut(upload, condition, judged=True), deadline)
                 )

@@ -14,7 +14,7 @@ Expected = Reply | type[Reply] | str
 
 
 class Probe:
-    """Reports each answer to the checks. After a wrong one it raises Refused, because later answers depend on it."""
+    """Reports each answer to the checks. A wrong answer raises Refused, because later requests build on it."""
 
     def __init__(self, actor: Actor, connection: StoreConnection, bucket: str, key: str, deadline: int) -> None:
         self.bucket = bucket
@@ -31,7 +31,7 @@ class Probe:
         return self._compare(query, expected, await self._connection.query(query, self._deadline))
 
     async def write(self, command: commands.Command) -> int:
-        """Return the version of a write that must succeed."""
+        """Send a write that must succeed, and return its version."""
         reply = await self.ask(command, Written)
         assert isinstance(reply, Written), "`ask` has compared the type"
         return reply.version

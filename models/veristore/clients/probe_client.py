@@ -1,7 +1,8 @@
 """The workload operation `probe`, which sends the invalid, repeated and unusual requests that other operations avoid.
 
-The expected answers are those of Amazon S3, and of the README where S3 leaves a choice. Each probe has keys of its own
-in a separate bucket, so the operation history does not record it.
+A probe is a sequence of such requests. It expects the answers that Amazon S3 gives, or those in the README where S3
+leaves a choice. Each probe uses keys that nothing else uses, and puts its objects in a separate bucket. The operation
+history does not record probes.
 """
 
 from collections.abc import Mapping

@@ -61,7 +61,7 @@ class Compaction:
         return inputs[0] is self._tree.tables[0]
 
     def build_filter(self, inputs: Sequence[Table], entries: Sequence[Entry]) -> BloomFilter:  # noqa: ARG002
-        """Build the Bloom filter of the output. Only mutants (planted bugs) use `inputs`."""
+        """Build the Bloom filter of the output. Only mutation tests use `inputs`."""
         return BloomFilter(entry.key for entry in entries)
 
     async def commit(self, inputs: Sequence[Table], output: Table | None) -> None:

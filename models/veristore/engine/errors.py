@@ -1,4 +1,4 @@
-"""The exceptions of the storage engine. A standby sends `reason` to its primary when a restore fails."""
+"""The exceptions of the storage engine. If a restore fails, a standby sends the exception's `reason` to its primary."""
 
 
 class Corruption(Exception):

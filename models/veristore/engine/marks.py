@@ -2,7 +2,7 @@
 
 The first 8 KiB of a log segment have one slot per record. The writer puts a mark in the slot after it has synced the
 record. A mark therefore proves that its record and all earlier records were durable. Even a partly written mark is
-proof. If such a record is bad, the cause is corruption. A slot never crosses a sector boundary.
+proof. If a marked record is bad, the cause is corruption. A slot never crosses a sector boundary.
 
 `seq` is a record's sequence number.
 """

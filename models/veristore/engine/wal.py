@@ -2,7 +2,7 @@
 
 After a record is durable, the writer puts a mark for it at the start of the segment. Marks let recovery distinguish
 corruption from a torn write. By default, marks share the fsync of the next group commit. They get an fsync of their own
-when the log is idle or rotates.
+when the log is idle or starts a new segment.
 """
 
 from collections.abc import Sequence

@@ -7,7 +7,10 @@ from sim.invariants import Invariant, node_and_time, sees
 
 
 class AnswersRight(Invariant):
-    """Each request of a probe gets the answer that the API fixes, unless its upload has expired or is forgotten."""
+    """Each request of a probe must get the answer that the API specifies.
+
+    `NoSuchUpload` is also accepted if one of the probe's uploads has expired, or the store has deleted its record.
+    """
 
     name = "answers-right"
     claim = "every probe got the answers that the API fixes"

@@ -61,7 +61,8 @@ class ChunkReferences:
 class ReachableKept(Invariant):
     """A chunk stays while anything refers to it.
 
-    The chunk also stays while a client reads it. The store promises this only up to the logical time `until`.
+    The chunk also stays while a client reads it, but only up to a deadline. The store gives each read that deadline,
+    `until`, in its logical time.
     """
 
     name = "reachable-kept"

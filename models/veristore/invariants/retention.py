@@ -1,4 +1,4 @@
-"""Checks that an object store keeps what it no longer needs for the promised time, and then deletes it."""
+"""Checks that an object store keeps its garbage for the promised time, and then deletes it."""
 
 from typing import Any
 
@@ -32,10 +32,11 @@ class _Store(ChunkReferences):
 
 
 class RetentionKept(Invariant):
-    """Unreferenced chunks stay for `grace`, and the record of a closed upload for `grace` or `result_kept`.
+    """The store must keep an unreferenced chunk, and the record of a closed upload, for the period `settings.grace`.
 
-    The next complete pass of garbage collection deletes both. All times are the store's logical time, which never goes
-    back.
+    For the record of a multipart upload, the period is `settings.result_kept`. Once the period is over, the next
+    complete garbage collection pass must delete the chunk or record. All times are the store's logical time, which must
+    never go back.
     """
 
     name = "retention-kept"
@@ -106,7 +107,7 @@ class RetentionKept(Invariant):
             self.report_violation(sweep, detail, variant=f"{kept}-left")
 
     def _due(self, store: _Store, what: str) -> list[int]:
-        """Return the uploads whose chunks or records were due when the pass began, and are still there."""
+        """Return the uploads whose chunks or records were due for deletion when the pass began, and still exist."""
         began_at = store.sweep_began_at
         if what == "chunks":
             unreferenced = store.unreferenced_since.items()

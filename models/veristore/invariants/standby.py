@@ -67,7 +67,7 @@ class StandbyFollows(LivenessCheck):
 class StandbySame(Invariant):
     """Standby and primary hold the same batch at each sequence number, unless the primary has reported divergence.
 
-    The primary may report that only if its disk has lost durable data.
+    The primary may report divergence only if its own disk has lost durable data.
     """
 
     name = "standby-same"

@@ -36,7 +36,7 @@ class Uploads:
         self._limits = limits
         self._chunks = chunks
 
-    def new_id(self, txn: Transaction, bucket: str, key: str) -> int:  # noqa: ARG002 - a mutant uses bucket and key
+    def new_id(self, txn: Transaction, bucket: str, key: str) -> int:  # noqa: ARG002 - mutation tests use them
         return txn.seq
 
     def open(self, txn: Transaction, upload: int, opened: Upload) -> Reply:

@@ -1,4 +1,4 @@
-"""Planted bugs that ordinary reads and writes do not show: a check that is skipped, and chunks that leak."""
+"""Planted bugs in an object store that ordinary reads and writes do not reveal: skipped validation and a leak."""
 
 from typing_extensions import override
 
@@ -19,7 +19,7 @@ from models.veristore.mutants.catalogue import MUTANTS, machine_component
     scenario="swarm-probes",
 )
 class AnyPartEtag(Multipart):
-    """Completes an upload without comparing the ETags of its parts."""
+    """Completes a multipart upload without comparing the listed ETags with those of the stored parts."""
 
     @override
     def _listed_parts(self, parts: dict[int, Part], tags: tuple[PartTag, ...]) -> list[Part]:

@@ -119,7 +119,7 @@ class WeakEtag(Etags):
     scenario="objects",
 )
 class TwoKeyDelete(MetadataIndex):
-    """Keeps a deleted object in listings until the next clock tick, as if a second batch removed its index entry."""
+    """Keeps a deleted object in listings until the next clock tick, as if its index entry were deleted later."""
 
     @override
     def remove(self, txn: Transaction, bucket: str, key: str) -> None:
