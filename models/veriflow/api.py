@@ -45,7 +45,7 @@ class JobNaming:
 
 
 class ApiPolicy:
-    """The API server's decisions that a mutant (a planted bug) can override."""
+    """The API server's decisions that mutation tests override."""
 
     def __init__(self, api: "Api") -> None:
         self.api = api
@@ -64,7 +64,7 @@ class ApiPolicy:
         return job_status(job, reply.revision)
 
     def first_request_id(self) -> int:
-        """Return a random first request id, so that replies from before a restart match no new request."""
+        """Return a random first request id, so that no reply from before a restart matches a new request."""
         return self.api.random.child("tokens").word() >> 2
 
     def may_serve_watches(self, cache: Informer) -> bool:
@@ -82,7 +82,7 @@ class Api(Actor):
     def __init__(self, settings: Settings, layout: ServerLayout, parts: "Parts") -> None:
         self._settings = settings
         self._layout = layout
-        self._parts = parts  # the classes that a planted bug can replace
+        self._parts = parts  # the classes that mutation tests replace
 
     def on_start(self) -> None:
         settings = self._settings

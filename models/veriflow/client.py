@@ -25,7 +25,7 @@ from sim.retries import RetryingClient
 R = TypeVar("R", bound=Message)
 
 VERBS = {"submit": 6, "twice": 6, "other": 0, "again": 0, "reuse": 0, "cancel": 0, "status": 0, "jobs": 0, "foreign": 0}
-"""Tenant operations with their argument counts. Their key is an idempotency key.
+"""Tenant operations with their argument counts. An operation's key is the job's idempotency key.
 
 `submit` takes the queue, the number of gang members, GPUs per member, GPU type, running time (ms) and priority.
 """

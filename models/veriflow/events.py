@@ -103,7 +103,7 @@ class Preempted(Fact):
 
 
 class StaleReport(Event, tag="LateWord"):
-    """The store ignored a status report or a command to finish, because the attempt had already ended."""
+    """The store ignored a status report or a `Finish` command, because the attempt had already ended."""
 
     name: str
 

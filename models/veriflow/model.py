@@ -25,7 +25,7 @@ from sim import Model, System
 
 def build(system: System[Settings, Parts]) -> None:
     """Create the control plane, an agent and a runtime for each GPU node, and a tenant for each workload script."""
-    settings, parts = system.parameters, system.parts(Parts())  # parts: the classes that a planted bug can replace
+    settings, parts = system.parameters, system.parts(Parts())  # parts: the classes that mutation tests replace
     layout = layout_of(system.servers, settings)
     system.server(layout.store, partial(Store, settings, layout, parts))
     for name in layout.apis:

@@ -1,4 +1,4 @@
-"""The replaceable rules of the GPU job orchestrator. A mutant (a planted bug) replaces one with a faulty subclass."""
+"""The replaceable rules of the GPU job orchestrator. A mutation test replaces one with a faulty subclass."""
 
 from dataclasses import dataclass
 

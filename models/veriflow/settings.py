@@ -113,7 +113,10 @@ class Settings(Parameters):
     until: Duration = 0
     """When the clients stop; 0 means never."""
     patience: Duration = 60 * SECOND
-    """A job must end this long after its submission or the end of the faults. Time behind older jobs does not count."""
+    """A job must end within this time of its submission or, if later, of the last fault's end.
+
+    Once the job is older than `age_max`, its time in the queue behind older jobs does not count.
+    """
 
     @model_validator(mode="before")
     @classmethod

@@ -1,6 +1,6 @@
 """Events that show single steps of the GPU job orchestrator to the checks: commands, cache updates and decisions.
 
-Unlike the facts in `events.py`, these events are not emitted again after a restart. A crash can suppress them.
+Unlike the store's events in `events.py`, these events are not emitted again after a restart. A crash can suppress them.
 """
 
 from models.veriflow.commands import Command
@@ -29,7 +29,7 @@ class SnapshotRestored(Event):
 
 
 class CacheUpdated(Event):
-    """An informer's cache is at `revision`. With `node`, it holds only the attempts on that node."""
+    """An informer's cache is at `revision`. With `node`, it holds only the attempts (job runs) on that node."""
 
     revision: int
     node: str
@@ -44,7 +44,7 @@ class JobPicked(Event):
 
 
 class DeviceSwitched(Event):
-    """A device of the node failed or was restored. The runtime has not saved the change yet."""
+    """A device of the node failed or was restored. The node's container runtime has not saved the change yet."""
 
     node: str
     device: int
@@ -52,13 +52,13 @@ class DeviceSwitched(Event):
 
 
 class RuntimeReset(Event):
-    """A runtime killed all its processes, because a request demanded an epoch higher than `above`."""
+    """A runtime killed all its processes, because a request demanded an epoch (boot number) higher than `above`."""
 
     node: str
     above: int
 
 
 class DiskReplaced(Event):
-    """A runtime starts, and its disk has been wiped at some time."""
+    """A runtime started on a disk that was wiped earlier in the run. Every later start repeats this event."""
 
     node: str

@@ -139,7 +139,7 @@ class Informer:
         self._emit_update()
 
     def should_cache(self, obj: Object) -> bool:  # noqa: ARG002
-        """Return whether to cache a listed object. This is a hook for mutants (planted bugs)."""
+        """Return whether to cache a listed object. Mutation tests override this."""
         return True
 
     async def _watch(self) -> None:

@@ -129,7 +129,7 @@ class Controller(ControlLoop):
 
 
 class Triggers:
-    """Makes the controller level-triggered. A mutant (a planted bug) can override it."""
+    """Makes the controller level-triggered. Mutation tests override this class."""
 
     def __init__(self, controller: Controller) -> None:
         self.controller = controller

@@ -63,7 +63,7 @@ class JobController:
                 await self._reconcile_attempt(job, attempt)
 
     def should_reconcile(self, job: Job) -> bool:  # noqa: ARG002
-        """Return whether to reconcile the job. This is a hook for mutants (planted bugs)."""
+        """Return whether to reconcile the job. Mutation tests override this."""
         return True
 
     def has_unhandled_change(self, job: Job) -> bool:

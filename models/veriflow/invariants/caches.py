@@ -12,13 +12,14 @@ from sim import Emitted, RunRecord
 from sim.invariants import sees
 
 Selection = tuple[str, str]
-"""(kind of object, node). The node is empty, except for the attempts that one node sees."""
+"""(kind of object, node). With a node's name, it selects only the attempts (runs of jobs) on that node."""
 
 
 class CachesConsistent(ClusterCheck):
     """A cache at a revision holds exactly the jobs, attempts and nodes that the store held at that revision.
 
-    A cache never goes back. After a restart it begins at a revision that is no older than the restart.
+    A cache's revision must not fall. After a restart, the cache must include every change that the store had made by
+    the cache's last update before the restart.
     """
 
     name = "caches-consistent"
@@ -29,9 +30,9 @@ class CachesConsistent(ClusterCheck):
         super().__init__(cluster, settings)
         self._objects: dict[tuple[str, str], Job | Attempt | Node] = {}
         self._revisions: dict[Selection, list[int]] = {}  # the revisions at which a selection changed
-        self._checksums: dict[Selection, list[int]] = {}  # its checksum before the first change and after each
+        self._checksums: dict[Selection, list[int]] = {}  # sums of its objects' revisions: 0, then one per change
         self._store_revision = 0
-        self._updates: dict[str, tuple[Emitted[CacheUpdated], int]] = {}  # the last one, with the store's revision
+        self._updates: dict[str, tuple[Emitted[CacheUpdated], int]] = {}  # by server; the int is the store's revision
 
     @sees_deduplicated(e.JobState, e.AttemptState, e.NodeState, e.Removed)
     def store_changed(self, emitted: Emitted[e.JobState | e.AttemptState | e.NodeState | e.Removed]) -> None:

@@ -107,7 +107,7 @@ class OneJobPerKey(ClusterCheck):
 class LegalState(ClusterCheck):
     """Jobs and attempts follow their state machines, and a job has an open attempt exactly while bound or running.
 
-    A restart of a node's agent stops no process of an open attempt.
+    When a node's agent (its kubelet) restarts, it must not stop the processes of an open attempt.
     """
 
     name = "legal-state"
@@ -180,7 +180,8 @@ class LegalState(ClusterCheck):
         if attempt.state == "LOST":
             nodes = ((self.cluster.nodes[member.node], member.epoch) for member in attempt.members)
             return any(node.state == "LOST" or node.epoch != epoch for node, epoch in nodes)
-        # The API server and the controller each extrapolate the store's clock by up to two bookmark intervals.
+        # The controller may time out early, because it only estimates the store's clock. The estimate passes through
+        # two caches, and each can run ahead by twice `bookmark`, the interval between updates of an idle cache.
         waited_ns = max(failure.event.at - attempt.bound_at, failure.t_ns - self._bound_ns[attempt.name])
         return waited_ns >= settings.pods_ready - 4 * settings.bookmark
 
@@ -208,7 +209,8 @@ class LegalState(ClusterCheck):
         event = emitted.event
         attempt = self.cluster.attempts.get((event.job, event.attempt))
         is_open = attempt is not None and attempt.is_active
-        if is_open and event.code == STOPPED_CODE and event.node not in self._nodes_once_lost:  # a lost node must reset
+        # A node that was declared lost must kill all its processes before it rejoins, so its stops are legal.
+        if is_open and event.code == STOPPED_CODE and event.node not in self._nodes_once_lost:
             self._stops_of_open_attempts.append(emitted)
 
     def at_end(self, record: RunRecord) -> None:
@@ -222,8 +224,9 @@ class LegalState(ClusterCheck):
     def _follows_only_agent_restarts(self, stop: Emitted[e.ProcessStopped], record: RunRecord) -> bool:
         """Return whether the node's agent has just restarted, and all faults so far were crashes of agents.
 
-        An agent that cannot renew its lease rightly stops all processes, and that request might arrive much later. So
-        any other fault excuses the stop, and so does a restart that is half a lease ago.
+        An agent that cannot renew its lease must ask the container runtime to stop all processes. That request might
+        arrive much later, so any other kind of fault excuses the stop. The stop is also excused if the restart was
+        more than half a lease earlier.
         """
         faults = [fault for fault in record.faults if fault.since_ns <= stop.t_ns]
         agents, recently = set(self.cluster.nodes), stop.t_ns - self.settings.lost // 2
@@ -277,7 +280,7 @@ class OnlyNewestAttemptWrites(ClusterCheck):
         if self._is_new_entry(event.serial):
             self._check_token(emitted, event.job, event.attempt)
             last = self._checkpoints.get(event.job)
-            step = last.event.step if last else 0  # a step is the work completed, in ns
+            step = last.event.step if last else 0  # `step` is the job's running time at the checkpoint, in ns
             if event.step <= step:
                 self.fail(emitted, "older-step", f"job {event.job} went back from step {step} to {event.step}", last)
             self._checkpoints[event.job] = emitted
@@ -358,7 +361,7 @@ class RetryBudgetKept(ClusterCheck):
                 self.fail(emitted, "too-many-retries", detail, *failures)
             job = self.cluster.jobs_by_uid[attempt.job_uid]
             is_permanent = {member.code for member in attempt.members} - {OK_CODE} == {PERMANENT_ERROR_CODE}
-            # A controller with a stale cache can fail the attempt for a start that took too long.
+            # A controller with a stale cache might miss the error, and retry because the start seemed to time out.
             if is_permanent and (attempt.state, job.state) == ("FAILED", "BACKOFF") and "in time" not in job.reason:
                 self.fail(emitted, "permanent-error-retried", f"{attempt.job} is retried after a permanent error")
 

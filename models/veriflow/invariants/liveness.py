@@ -66,7 +66,7 @@ class Liveness(LivenessCheck, ClusterCheck):
     def attempt_written(self, emitted: Emitted[e.AttemptState]) -> None:
         event, settings = emitted.event, self.settings
         waited = event.at - event.attempt.bound_at
-        # Starting a gang takes up to six calls and watch events in sequence.
+        # Starting a gang (the processes of a job) takes up to six messages in sequence, each a call or a watch event.
         # Ignore a start that timed out before six call timeouts had passed: `pods_ready` might just be too short.
         if event.before in ("CREATED", "STARTING") and waited >= max(settings.pods_ready, 6 * settings.call_timeout):
             self._start_timeouts.append(emitted)

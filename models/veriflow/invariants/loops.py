@@ -21,7 +21,7 @@ class MonotonicRevisions(ClusterCheck):
     * The store's replies never go back to an older revision. An old node report never overwrites a newer one.
     * The store and the checkpoint server recover exactly what they had written before a restart.
     * No node uses an epoch (boot number) twice.
-    * An API server that is cut off from the store sends no watch bookmarks.
+    * An API server that is cut off from the store must not send bookmarks, which tell watchers that they are current.
     """
 
     name = "monotonic-revisions"

@@ -13,7 +13,8 @@ from sim.invariants import sees
 class QueueOrder(ClusterCheck):
     """Among new jobs of one queue that need the same resources, the highest priority goes first, then the oldest job.
 
-    An aged job (one older than `age_max`) may go before the others. Only jobs in the scheduler's cache count.
+    An aged job (one older than `age_max`) may go before the others. The check ignores jobs that the scheduler has
+    not seen yet.
     """
 
     name = "queue-order"
@@ -47,7 +48,7 @@ def _request(job: Job) -> tuple[object, ...]:
 
 
 class DrainEvicts(ClusterCheck):
-    """The attempts on a draining node end within one resync interval and a second. Faults extend that time."""
+    """Each attempt (run of a job) on a draining node must end within `resync` plus 1 s. Faults extend that time."""
 
     name = "drain-evicts"
     claim = "every attempt on a draining node ended in time"
@@ -56,7 +57,7 @@ class DrainEvicts(ClusterCheck):
 
     def __init__(self, cluster: ClusterState, settings: Settings) -> None:
         super().__init__(cluster, settings)
-        self._waiting: dict[str, Emitted] = {}  # by attempt: the event since which it is on a draining node
+        self._waiting: dict[str, Emitted] = {}  # attempt -> the event that first showed it on a draining node
         self._waits: list[tuple[str, Emitted, int]] = []
 
     @sees_deduplicated(e.NodeState, e.AttemptState)
@@ -102,7 +103,8 @@ class JobsRetained(ClusterCheck):
         ending = self._endings.setdefault(job.uid, emitted)
         if job.deleted:
             self.judged = True
-            # The API server and the controller each extrapolate the store's clock by up to two bookmark intervals.
+            # The controller may delete early, because it only estimates the store's clock. The estimate passes through
+            # two caches, and each can run ahead by twice `bookmark`, the interval between updates of an idle cache.
             kept_ns = max(emitted.event.at - ending.event.at, emitted.t_ns - ending.t_ns)
             if kept_ns < self.settings.ttl - 4 * self.settings.bookmark:
                 self._early.append((emitted, ending))
@@ -118,6 +120,6 @@ class JobsRetained(ClusterCheck):
 
     def at_end(self, record: RunRecord) -> None:
         for deletion, ending in self._early:
-            # A restart can set the store's clock back, and can delay the event of the job's end.
+            # A restart of the store can set its clock back, and can delay the event that reports the job's end.
             if not any(ending.node in fault.targets and fault.since_ns <= deletion.t_ns for fault in record.faults):
                 self.fail(deletion, "before-ttl", f"{deletion.event.job.name} was deleted before its ttl", ending)

@@ -84,9 +84,9 @@ class NoStarvation(ClusterCheck):
 
     Only jobs with one GPU per member are checked, because fragmentation cannot block them. A waiting job is starved in
     two cases. In the first, the job fits its queue's nominal quota, and other queues have borrowed enough GPUs to run
-    it. In the second, a borrowing queue has a clearly greater share than the job's queue. To leave a margin, the
-    borrower's share omits its largest job, and the other share counts the waiting job twice. Waiting behind an aged job
-    (one older than `age_max`) is fair.
+    it. In the second, a borrowing queue has a clearly greater share than the job's queue. To leave a margin, the check
+    omits the borrower's largest job and counts the waiting job twice. Waiting behind an aged job (one older than
+    `age_max`) is fair.
     """
 
     name = "fair"
@@ -114,7 +114,7 @@ class NoStarvation(ClusterCheck):
 
     @sees(e.Reconciled, e.CheckpointTaken, CacheUpdated)
     def time_passed(self, emitted: Emitted) -> None:
-        """Judge between changes, because the state after a change says nothing about the period before it."""
+        """Use these frequent events as clock ticks. A period without changes must be judged before a change ends it."""
         self._judge(emitted.t_ns)
 
     def _judge(self, t_ns: int) -> None:

@@ -13,9 +13,9 @@ from sim.invariants import sees
 
 @dataclass
 class _Incarnation:
-    """One runtime from its start to its crash."""
+    """One runtime from its start to its crash. A switch is the failure or the repair of one of its devices."""
 
-    reports: int = 0  # it reports its failed devices at its start, and again when it has saved a switch
+    reports: int = 0  # the runtime reports its failed devices at its start, and after it has saved each switch
     switches: int = 0
     failed_at_start: tuple[int, ...] = ()
     last_switches: dict[int, Emitted[DeviceSwitched]] = field(default_factory=dict)
@@ -23,7 +23,10 @@ class _Incarnation:
 
 
 class RuntimeSafe(ClusterCheck):
-    """No process runs on a failed device, and a device stays failed across restarts. A repeated reset acts once."""
+    """No process runs on a failed device, and a device stays failed across restarts.
+
+    A reset kills all processes. A duplicate of the request must not reset the runtime again.
+    """
 
     name = "runtime-safe"
     claim = "no process ran on a failed device, and no request reset a runtime twice"
@@ -56,7 +59,7 @@ class RuntimeSafe(ClusterCheck):
             runtime.failed_at_start = event.missing
             if not self._saved_failures.get(event.node, set()).issubset(event.missing):
                 self._forgotten.append(emitted)
-        if runtime.reports == runtime.switches:  # no later switch waits for the disk
+        if runtime.reports == runtime.switches:  # every switch so far is on the disk
             self._saved_failures[event.node] = set(event.missing)
         runtime.reports += 1
 

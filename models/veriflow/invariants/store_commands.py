@@ -14,8 +14,8 @@ from sim.invariants import sees
 class CommandsExact(ClusterCheck):
     """A command changes only the object that its sender meant, and a refused command changes nothing.
 
-    A job is refused as infeasible exactly if it could never run. A claim ends when its owner releases it or its node
-    restarts. A snapshot restores the whole state.
+    A job is refused as infeasible if and only if it could never run. A claim (GPU memory held outside any job) ends
+    when its owner releases it or its node restarts. A snapshot restores the whole state.
     """
 
     name = "commands-exact"

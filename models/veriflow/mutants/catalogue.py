@@ -9,4 +9,4 @@ SIEVE = "Sun and others, Sieve (OSDI 2022)"
 COMMON = "a common mistake"
 PUBLISHED = "NasitSony/veriflow-control-plane, as published"
 FAULT_FREE_SEEDS = 5
-"""A bug that needs no fault must be found within this many seeds."""
+"""If a bug shows without any injected fault, the checks must find it within this many seeds."""

@@ -288,7 +288,7 @@ class Agent(ControlLoop):
 
 
 class AgentPolicy:
-    """The agent's decisions that a mutant (a planted bug) can override."""
+    """The agent's decisions that mutation tests override."""
 
     def __init__(self, agent: Agent) -> None:
         self.agent = agent
@@ -306,7 +306,7 @@ class AgentPolicy:
             self._released[attempt.name] = attempt.revision
 
     def knows_bound_attempts(self) -> bool:
-        """Return whether the first list has arrived. Before that, every process would look like an orphan."""
+        """Return whether the informer has listed the attempts. Until then, every process would look like an orphan."""
         return self.agent.informer.synced
 
     def is_running(self, member: Member, process: m.Process | None, *, inherited: bool) -> bool:  # noqa: ARG002

@@ -99,7 +99,7 @@ class Runtime(Actor):
     def __init__(self, settings: Settings, layout: ServerLayout, parts: "Parts", agent: str) -> None:
         self.settings = settings
         self._layout = layout
-        self._parts = parts  # the classes that a planted bug can replace
+        self._parts = parts  # the classes that mutation tests replace
         self.agent = agent
 
     def on_start(self) -> None:
@@ -315,4 +315,4 @@ class Workload:
             self.runtime.end(running, m.OK_CODE)
 
     def after_end(self, running: ProcessState) -> None:
-        """Do nothing, because only the job controller retries. This is a hook for mutants (planted bugs)."""
+        """Do nothing, because only the job controller retries. Mutation tests override this."""

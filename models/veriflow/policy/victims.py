@@ -5,8 +5,8 @@ Each queue owns a nominal quota of GPUs. The queues of a cohort may borrow each 
 Together these rules can form a cycle (Kueue #14543). First, a job of queue A reclaims A's quota from queue B. Next, a
 larger job of A evicts that job by priority, and borrows. Then B evicts the larger job by fair share. One more rule
 breaks the cycle, and applies to any job that would borrow. Such a job may not evict its own preemptor, that preemptor's
-preemptor, and so on. Once it has been evicted, it may not evict the same victim again either, because the waiting jobs
-of B could take turns in the cycle.
+preemptor, and so on. If the job has been evicted itself, it also may not evict the same victim twice in a row.
+Otherwise the cycle could continue, with a different waiting job of B in each round.
 """
 
 from collections.abc import Mapping
@@ -63,7 +63,7 @@ class EvictionRules:
         return self._is_fairer(FairShare(self._share, capacity, queues), usage, preemptor, victim, extra_gpus)
 
     def would_close_cycle(self, jobs: Mapping[str, Job], preemptor: Job, victim: Job) -> bool:
-        """Return whether the eviction repeats one, or the chain of `evicted_by` leads from preemptor to victim."""
+        """Return whether `is_repeated` holds, or the chain of `evicted_by` leads from the preemptor to the victim."""
         if self.is_repeated(preemptor, victim):
             return True
         visited: dict[str, None] = {}
@@ -76,7 +76,7 @@ class EvictionRules:
         return False
 
     def is_repeated(self, preemptor: Job, victim: Job) -> bool:
-        """Return whether the preemptor has evicted this victim before, and has been evicted itself."""
+        """Return whether the victim's last eviction was for this preemptor, and the preemptor was evicted too."""
         return victim.evicted_by == preemptor.name and bool(preemptor.evicted_by)
 
     def is_protected(self, victim: Job, preemptor: Job) -> bool:

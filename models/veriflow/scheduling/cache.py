@@ -44,7 +44,7 @@ class SchedulerCache:
 
     def __init__(self, settings: Settings, parts: "Parts") -> None:
         self._settings = settings
-        self._parts = parts  # the classes that a planted bug can replace
+        self._parts = parts  # the classes that mutation tests replace
         self.quota = parts.quota()
         self._backoff = parts.backoff()
         self._readmission = parts.readmission()

@@ -19,7 +19,7 @@ class Inventory:
     """Groups nodes by their free devices. Call `recount` after changing a node, an allocation or a nomination."""
 
     def __init__(self, parts: "Parts") -> None:
-        # `parts` supplies the class of each rule, so that a scenario can plant a bug in one.
+        # `parts` supplies the class of each rule, so that mutation tests can replace it.
         self._gang_rule = parts.gang_rule()  # says how many members must be placed together
         self._nominations = parts.nominations()
         self.ledger = parts.ledger()

@@ -34,7 +34,7 @@ class Scheduler(ControlLoop):
 
     def on_start(self) -> None:
         settings, parts, apis = self.settings, self._parts, self._layout.apis
-        # `parts` supplies the class of each component, so that a scenario can plant a bug in one.
+        # `parts` supplies the class of each component, so that mutation tests can replace it.
         self.cache = parts.scheduler_cache(settings, parts)
         self.job_picker = parts.job_picker(self.cache, settings, parts)
         self._attempt_numbers = parts.attempt_numbers()
@@ -214,7 +214,7 @@ class Scheduler(ControlLoop):
 
 
 class SchedulerPolicy:
-    """The scheduler's decisions that a mutant (a planted bug) can override."""
+    """The scheduler's decisions that mutation tests override."""
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler

@@ -88,7 +88,10 @@ class Binding:
         return ""
 
     def nominates_reserved_device(self, job: Job) -> bool:
-        """Return whether another job has reserved one of the devices. Concurrent schedulers can cause this."""
+        """Return whether `job` tries to reserve a device that another job has reserved.
+
+        This can happen when two schedulers run at once.
+        """
         nominated = self._tables.nominated
         return any(self._nominations.is_reserved_for_other(nominated.get(device), job.name) for device in job.nominated)
 

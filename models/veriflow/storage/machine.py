@@ -44,7 +44,7 @@ class Snapshot(Message):
 
 
 class Machine:
-    """Dispatches each command to its rule. `parts` supplies the rule classes, so that tests can plant a bug in one."""
+    """Dispatches each command to its rule. `parts` supplies the rule classes, which mutation tests replace."""
 
     def __init__(self, settings: Settings, parts: "Parts") -> None:
         self._settings = settings

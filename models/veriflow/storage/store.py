@@ -1,8 +1,9 @@
 """The store, which is the etcd of a GPU job orchestrator. It logs each command, applies it, and publishes the changes.
 
-Replies, watch events and emitted events leave only after the record is durable. The store has its own clock. At each
-start, that clock resumes from the time of the last logged record, and then advances with the monotonic clock.
-Wall-clock jumps therefore move no deadline, and no deadline passes while the store is down.
+Clients, watchers and the simulator's checks learn of a command only after its log record is durable.
+
+The store has its own clock. At each start, that clock resumes from the time of the last log record, and then advances
+with the monotonic clock. So wall-clock jumps do not move deadlines, and no deadline passes while the store is down.
 """
 
 from typing import TYPE_CHECKING
@@ -31,7 +32,7 @@ class Store(Actor):
     def __init__(self, settings: Settings, layout: ServerLayout, parts: "Parts") -> None:
         self._settings = settings
         self._layout = layout
-        self._parts = parts  # the classes that a planted bug can replace
+        self._parts = parts  # the classes that mutation tests replace
 
     def on_start(self) -> None:
         settings = self._settings
