@@ -48,7 +48,7 @@ class ShardLoader:
         return self._stored_weights.releases[row.release].image(row.layer, row.expert)
 
     def load(self, shard: ResidentShard, assembly: ShadowAssembler) -> None:
-        """Reconstruct a shadow's matrix into `shard`, its place in VRAM. A full expert needs no preparation."""
+        """Reconstruct a shadow's matrix and store it in `shard`. A full expert needs no preparation."""
         row = shard.row
         if row.kind != SHADOW:
             return

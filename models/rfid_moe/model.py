@@ -59,7 +59,7 @@ def stored_weights_of(nodes: tuple[str, ...], settings: Settings, parts: Parts) 
 
 def build(system: System[Settings, Parts]) -> None:
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the component classes, which mutation tests replace
     layout = assign_roles(system.servers, settings)
     stored_weights = stored_weights_of(layout.nodes, settings, parts)
     # The list collects the VRAM claims that other workloads release. It is created here to survive crashes.

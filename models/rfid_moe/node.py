@@ -147,7 +147,7 @@ class ExpertNode(ShardHost):
             self.emit(LoadCancelled(drain.row))
         self.shards.forbid_loading(drain.row)
         if shard is not None and self.shards.is_buffer_in_use(shard):
-            return  # the controller repeats the command
+            return  # the controller will repeat the command, and the buffer may be idle by then
         if shard is None:
             self.send(source, ShardUnloaded(self.epoch, drain.row))
         elif shard.state == LOADING or shard.row.kind == STAGING_BUFFER:

@@ -1,4 +1,4 @@
-"""The replaceable components of the cluster. A mutant (a planted bug) replaces one with a faulty subclass."""
+"""The replaceable components of the cluster. A mutation test replaces one with a faulty subclass."""
 
 from dataclasses import dataclass
 

@@ -8,7 +8,7 @@ class ControllerStarted(Event):
 
 
 class LeaseGranted(Event):
-    """The ledger granted or renewed the leader lease at the time `at`, in ns of its own clock."""
+    """The ledger (the cluster's durable store) granted or renewed the leader lease at `at`, in ns of its own clock."""
 
     holder: str
     token: int
@@ -16,7 +16,7 @@ class LeaseGranted(Event):
 
 
 class ClaimRequested(Event):
-    """The ledger stored another workload's request for `size` bytes of a node."""
+    """The ledger stored another workload's request for `size` bytes of a node's VRAM."""
 
     claim: int
     of: str  # the node

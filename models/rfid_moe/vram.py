@@ -38,7 +38,7 @@ class ShardTable:
         self.forbidden_rows[row] = None
 
     def is_buffer_in_use(self, shard: ResidentShard) -> bool:
-        """Return whether the shard is the staging buffer, and tokens still wait for the expert in it."""
+        """Return whether `shard` is the buffer for experts fetched on demand, and tokens still wait for its expert."""
         return shard.row.kind == STAGING_BUFFER and self.staged is not None and self.staged.queued > 0
 
     def remove(self, shard: ResidentShard) -> None:

@@ -220,7 +220,7 @@ def residual_length(shape: Shape, eta: int) -> int:
 
 
 class RankAllocator:
-    """Divides a layer's rank budget among its groups. Mutants (planted bugs) override it."""
+    """Divides a layer's rank budget among its groups. Mutation tests override this class."""
 
     def ranks(self, scores: Sequence[int], full: Sequence[int], budget: int) -> tuple[int, ...]:
         """Return ranks of at most `full` that sum to the budget, or raise Infeasible."""

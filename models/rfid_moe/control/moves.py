@@ -108,7 +108,7 @@ class Moves:
         return None
 
     def reservation_for_move(self, row: Row) -> Row:
-        """Return the row to reserve for a move's new copy. Hook for mutants (planted bugs)."""
+        """Return the row to reserve for a move's new copy. Mutation tests override this."""
         return row
 
     def _apply_move(self, cluster: Cluster, old: Row, new: Row, share: int) -> None:

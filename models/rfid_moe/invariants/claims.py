@@ -8,9 +8,10 @@ from sim.invariants import Invariant, node_and_time, sees
 
 
 class ClaimsServed(Invariant):
-    """The ledger grants a claim as soon as it fits, and reserves no memory for shards while a claim needs it.
+    """The ledger (the store of VRAM reservations) must grant a claim as soon as the claim fits.
 
-    If a node has one claim and no other fault interferes, the controller frees the memory in time.
+    While a claim waits, the ledger must not reserve that node's memory for shards (copies of experts). If a node has
+    only one claim and no fault interferes, the cluster must free the memory within `service_within`.
     """
 
     name = "claims-served"
@@ -29,7 +30,7 @@ class ClaimsServed(Invariant):
     @sees(ClaimRequested)
     def on_request(self, emitted: Emitted[ClaimRequested]) -> None:
         event = emitted.event
-        if event.claim in self._released:  # the event waits for the disk, so it can come late
+        if event.claim in self._released:  # this event waits for a disk sync, so the release can overtake it
             return
         if others := [claim for claim, node in self._nodes.items() if node == event.of]:
             self._contended.update((event.claim, *others))
@@ -61,7 +62,7 @@ class ClaimsServed(Invariant):
     def at_end(self, record: RunRecord) -> None:
         for request, until_ns in [*self._waits, *((request, record.end_ns) for request in self._waiting.values())]:
             due = request.t_ns + self._within_ns
-            # A claim is itself a fault: a call that targets the ledger.
+            # Scenarios inject each claim as a fault of kind `call` on the ledger. Such faults excuse nothing.
             others = [fault for fault in record.faults if fault.kind != "call" or request.node not in fault.targets]
             is_disturbed = any(fault.since_ns <= due for fault in others)
             if until_ns > due and not is_disturbed and request.event.claim not in self._contended:

@@ -11,9 +11,11 @@ DRIFT_PERCENT = 10
 
 
 class OneLeader(Invariant):
-    """The ledger grants the lease to another controller only after it has expired, even across its own restarts.
+    """A controller may get the leader lease only after the previous holder's lease has expired.
 
-    A new leader continues with the published release. It keeps a node in the map until that node could have timed out.
+    This must hold even if the ledger, the server that grants leases, restarts. A new leader must not publish a release
+    (a version of the compressed experts) a second time. A leader must not drop a node from the placement map before
+    its own uptime reaches `dead_after`, the heartbeat timeout.
     """
 
     name = "one-leader"
@@ -28,7 +30,8 @@ class OneLeader(Invariant):
         self._newest_token = 0
         self._alive: set[str] = set()
         self._published: dict[tuple[int, int], Emitted] = {}
-        self._early: list[tuple[Emitted, str, Emitted, str]] = []  # a fault of the earlier event's clock excuses each
+        # Events that came too soon after an earlier event. A clock fault on the earlier event's server excuses them.
+        self._early: list[tuple[Emitted, str, Emitted, str]] = []
 
     @sees(LeaseGranted)
     def on_lease(self, emitted: Emitted[LeaseGranted]) -> None:

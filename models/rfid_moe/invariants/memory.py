@@ -76,7 +76,7 @@ class VramKept(Invariant):
 
     @sees(ClaimGranted)
     def on_grant(self, emitted: Emitted[ClaimGranted]) -> None:
-        if emitted.event.claim not in self._released:  # a grant's event waits for the disk, so it can come late
+        if emitted.event.claim not in self._released:  # this event waits for a disk sync, so it can follow the release
             self._grants[emitted.event.claim] = emitted
 
     @sees(ClaimReleased)

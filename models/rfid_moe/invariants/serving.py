@@ -65,7 +65,7 @@ class ComputesOnLoaded(Invariant):
     events_under_test = (e.SubBatchComputed,)
 
     def __init__(self) -> None:
-        # Node -> (layer, expert, kind, release) -> the row numbers of its usable copies.
+        # Node -> (layer, expert, kind, version of the shadow) -> the ids of the usable shards.
         self._loaded: dict[str, dict[tuple[int, int, str, int], set[int]]] = {}
 
     @sees(e.NodeStarted)
@@ -96,14 +96,15 @@ class _Session:
         self.map_version = 0
         self.layer = (0, 0)  # (step, layer)
         self.attempts: dict[tuple[int, int], list[tuple[int, str, int]]] = {}  # by pair: (level, node, expert)
-        self.nodes: dict[int, str] = {}  # the node of each open sub-batch
-        self.timeouts: dict[str, Emitted] = {}  # the last one of each node
+        self.nodes: dict[int, str] = {}  # for each unanswered sub-batch (message with pairs), the node that got it
+        self.timeouts: dict[str, Emitted] = {}  # each node's last timeout
 
 
 class FallbacksInOrder(Invariant):
-    """A pair skips the full copies or the shadows in the map only if each has failed it or has recently timed out.
+    """A dispatcher tries a pair's fallback levels in order, from exact copies of the expert to lossy substitutes.
 
-    A pair never returns to an earlier fallback level, and never tries a target twice.
+    The dispatcher may skip a shard in its placement map only if the pair has already tried that shard's node, or the
+    node has recently timed out. A pair must not return to an earlier level, or repeat an attempt.
     """
 
     name = "fallbacks-in-order"

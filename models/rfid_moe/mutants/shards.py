@@ -240,7 +240,7 @@ class NoTombstone(ShardTable):
     seeds=10,
 )
 class FreesBusyBuffer(ShardTable):
-    """Frees the staging buffer although tokens still wait for the expert in it."""
+    """Frees the buffer for experts that are fetched on demand, although tokens still wait for the expert in it."""
 
     @override
     def is_buffer_in_use(self, shard: ResidentShard) -> bool:

@@ -64,8 +64,8 @@ class Combiner:
         ranking = self._full_model.router.ranking(layer, token, phase)
         return sorted(results, key=lambda result: ranking.index(result.target.expert))
 
-    def weights(self, scores: Sequence[int], full: Sequence[int]) -> tuple[int, ...]:  # noqa: ARG002 - for mutants
-        """Renormalise the gate scores of the experts that replied."""
+    def weights(self, scores: Sequence[int], full: Sequence[int]) -> tuple[int, ...]:  # noqa: ARG002
+        """Renormalise the gate scores of the experts that replied. Only mutation tests use `full`."""
         return normalise_gates(scores)
 
     def _bound(self, layer: int, token: int, phase: int, terms: Sequence[SumTerm]) -> int:

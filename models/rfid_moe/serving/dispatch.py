@@ -165,7 +165,7 @@ class Dispatch:
     def is_awaited(self, sub_batch: SubBatch) -> bool:
         return sub_batch.awaits_reply
 
-    def on_late_result(self, sub_batch: SubBatch | None, computed: Computed) -> None:  # noqa: ARG002 - for mutants
+    def on_late_result(self, sub_batch: SubBatch | None, computed: Computed) -> None:  # noqa: ARG002 - for overrides
         self._node.emit(e.LateResultIgnored(computed.session, computed.number))
 
     def _add_result(self, sub_batch: SubBatch, pair: Pair, target: Target, output: tuple[int, ...]) -> None:
