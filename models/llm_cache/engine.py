@@ -45,7 +45,7 @@ class Engine(Actor):
         self.settings = settings
         self.model = model
         self._routers = routers
-        self._parts = parts  # the component classes, which a planted bug can replace
+        self._parts = parts  # the component classes, which mutation tests replace
 
     def on_start(self) -> None:
         saved = self.disk.load(Identity) or Identity(epoch=0, version=self.settings.version)

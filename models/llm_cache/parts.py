@@ -1,4 +1,4 @@
-"""The replaceable components of LLM engines and routers. A planted bug replaces one with a faulty subclass."""
+"""The replaceable components of LLM engines and routers. A mutation test replaces one with a faulty subclass."""
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

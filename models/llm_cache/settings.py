@@ -55,7 +55,7 @@ class Traffic(Parameters):
     repeat: Probability = 2 * PERCENT
     """The share of requests that are sent twice."""
     invalid: Probability = 0
-    """The share of requests whose ID is used again for a request with no prompt or no output."""
+    """The share of requests whose ID the client reuses for an invalid request: no prompt, or 0 tokens wanted."""
     hot: Probability = 0
     """The share of conversations that use one common session and system prompt."""
     mark: str = ""

@@ -203,7 +203,10 @@ class DrainBegan(Event, gc=False):
 
 
 class CacheLost(Event, gc=False):
-    """An engine has lost its GPU memory without a restart, so it must end its epoch. An embedding model emits this."""
+    """An engine has lost its GPU memory without a restart, so it must end its epoch.
+
+    Only a larger simulation that reuses these engines emits this event.
+    """
 
 
 class ResultResent(Event, gc=False):
@@ -219,4 +222,4 @@ class ResultAcknowledged(Event, gc=False):
 
 
 class DiskReplaced(Event, gc=False):
-    """An engine or a router starts, and its disk has been wiped at some time."""
+    """An engine or a router starts on a disk that was wiped earlier in the run. Every later start repeats the event."""

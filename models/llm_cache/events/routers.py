@@ -183,6 +183,6 @@ class ChunkSent(Event, gc=False):
 
 
 class RolloutPlanned(Event, gc=False):
-    """A router confirms the target version of its rollout, or restores it at a restart. The version is 0 if none."""
+    """A router confirms the target version of its rollout, or reads it from disk at a start. 0 means no rollout."""
 
     version: int

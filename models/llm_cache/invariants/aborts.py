@@ -36,9 +36,10 @@ class _EngineState:
 
 
 class AttemptsEnd(ExcusableInvariant):
-    """An engine aborts an attempt if its router cancels it or restarts, and otherwise only to drain.
+    """An engine must abort an attempt if the router that sent it cancels it or restarts.
 
-    A cancelled attempt never starts. The engine sends a result again until the router acknowledges it.
+    The engine may abort other attempts only while it drains, for example before an upgrade. A cancelled attempt must
+    not start. The engine must resend each result until the router acknowledges it.
     """
 
     name = "attempts-end"

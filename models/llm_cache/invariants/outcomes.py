@@ -20,10 +20,11 @@ from sim.invariants import sees
 
 
 class TrueReasons(ExcusableInvariant, UsesUncachedResults):
-    """A router gives up a request or an attempt only for a true reason, and refuses every invalid request.
+    """When a router gives up a request or an attempt, the reason that it states must be true.
 
-    It sends a request only to an engine of the right model. It leaves a silent engine in time, and cancels each attempt
-    that it gives up.
+    The router must refuse every invalid request, and send valid ones only to engines that run the requested LLM. When
+    an engine's heartbeats stop, the router must end the attempts on that engine in time. Whenever the router gives up
+    an attempt, it must ask the engine to cancel it.
     """
 
     name = "true-reasons"

@@ -11,7 +11,7 @@ from sim import SECOND, Emitted, RunRecord, System
 from sim.invariants import Invariant, node_and_time, sees
 
 BACKLOG_TIME = SECOND
-"""How long after a pause, or a fault of its clock or disk, a node's timers and events may still be late."""
+"""A node's timers and events may still be late for this long after a pause, a clock fault or a disk fault."""
 Excuse = Callable[[RunRecord, Emitted, Emitted], bool]
 """Says whether the faults of a run explain what a node did between an earlier and a later event."""
 
@@ -28,7 +28,10 @@ class ServingInvariant(Invariant):
 
 
 class ExcusableInvariant(ServingInvariant):
-    """An invariant with rules that a fault on the emitting node can excuse. Faults are known only after the run."""
+    """An invariant that excuses some violations if a fault hit the node that emitted the event.
+
+    The faults are known only after the run, so these violations are reported at the end.
+    """
 
     def __init__(self, system: System[Settings]) -> None:
         super().__init__(system)

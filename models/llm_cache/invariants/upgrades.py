@@ -23,9 +23,9 @@ DRAIN_MARGIN = 100 * MS
 
 
 class NeverBack(ExcusableInvariant):
-    """Epochs and a router's count of starts rise, and model versions and rollout targets never fall.
+    """An engine's epoch and a router's start count must rise. Model versions and rollout targets must not fall.
 
-    Only a server that has lost its disk may go back.
+    These rules do not apply to a server that has lost its disk.
     """
 
     name = "never-back"
@@ -69,7 +69,7 @@ class NeverBack(ExcusableInvariant):
 
 
 class DrainsGracefully(ExcusableInvariant):
-    """An engine gives up its cache only for a newer version. It accepts no attempt while it drains.
+    """An engine may drop its cache only to upgrade to a newer model version. It must refuse attempts while it drains.
 
     Running attempts get the time `drain` to finish, and no more. The engine then runs the requested version. An engine
     that has lost its disk or its GPU memory may end its epoch at any time.

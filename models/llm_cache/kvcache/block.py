@@ -54,7 +54,7 @@ def same_prefix(left: Block | None, right: Block | None) -> bool:
 def ancestry(last: Block | None) -> list[Block]:
     """Return the blocks from the start of the sequence up to `last`."""
     ancestors: dict[int, Block] = {}
-    while last is not None and last.number not in ancestors:  # a planted bug can create a cycle
+    while last is not None and last.number not in ancestors:  # in a mutation test, the parents can form a cycle
         ancestors[last.number] = last
         last = last.parent
     return list(ancestors.values())[::-1]

@@ -94,7 +94,7 @@ class IndexLog:
             self._timer.reset(self._router.settings.commit)
 
     def encode(self, record: Message, serialised: bytes) -> bytes:  # noqa: ARG002
-        """Return the bytes to store for a record. Planted bugs override this hook."""
+        """Return the bytes to store for a record. Mutation tests override this."""
         return serialised
 
     def _recover_file(self, name: str, bodies: Sequence[bytes], end: int) -> list[Record]:

@@ -70,7 +70,7 @@ class Policies:
         return min(eligible, key=_by_load)
 
     def prefix_candidates(self, candidates: Sequence[EngineView]) -> Sequence[EngineView]:
-        """Return the engines that the `prefix` policy considers. A planted bug overrides this hook."""
+        """Return the engines that the `prefix` policy considers. Mutation tests override this."""
         return candidates
 
     def prefix_load(self, candidates: Sequence[EngineView], keys: Sequence[int]) -> EngineView:

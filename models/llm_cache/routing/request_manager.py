@@ -129,7 +129,7 @@ class RequestManager:
     def check_expected_hit(self, request: OpenRequest, message: Done) -> str:
         """Emit an event if the prefix index mispredicted the number of cache hits. A misprediction is harmless.
 
-        Return a reason to fail the request, or "" for none. Only a planted bug returns a reason.
+        Return a reason to fail the request, or "" for none. Only a mutation test's override returns a reason.
         """
         if message.hit_blocks != request.expected_blocks:
             kind = events.StaleHit if message.hit_blocks < request.expected_blocks else events.UnindexedHit

@@ -14,7 +14,7 @@ class RolloutPlan(Message, tag="Plan"):
 
 
 class Rollout:
-    """Keeps no record of progress: the versions that the engines report show which engines remain."""
+    """Drives one rollout. It need not record its progress, because each engine reports the version that it runs."""
 
     def __init__(self, router: RouterContext, plan: RolloutPlan | None) -> None:
         self._router = router

@@ -140,7 +140,7 @@ class Client(Actor):
         self.emit(events.DuplicateAnswered(message.request, answer.state, answer.tokens, answer.version))
 
     async def send_invalid(self, message: Generate) -> None:
-        """Reuse the request's ID after a random delay, without a prompt or without output. A router must refuse it."""
+        """After a random delay, send a copy of the request with no prompt or `max_new` 0. A router must refuse it."""
         await self.sleep(draws.exponential(self._random, self.settings.traffic.think[0] // 4 + 1))
         invalid = replace(message, prompt=b"") if self._random.below(2) else replace(message, max_new=0)
         try:
