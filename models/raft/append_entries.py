@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from models.raft.node import RaftNode
 
 NO_ROUND = 0
-"""A round number that confirms no read. Normally a reply echoes the leader's heartbeat round to confirm reads."""
+"""A reply normally echoes the leader's heartbeat round, which confirms reads. A reply with this number does not."""
 
 
 class AppendEntriesHandler:
@@ -52,7 +52,7 @@ class AppendEntriesHandler:
         return next(unknown, last_new + 1) - 1
 
     def match_index(self, last_new: int) -> int:
-        """Return the index to acknowledge. A follower never acknowledges an entry that it cannot read."""
+        """Return the index to acknowledge. A follower must not acknowledge an entry that it cannot read."""
         return min(last_new, self._log.last_intact_index())
 
     def matches_prev(self, request: AppendEntries) -> bool:
@@ -113,7 +113,7 @@ class AppendEntriesHandler:
             self._hard_state.term, request.prev_index, request.round, hint_index=index, hint_term=hint_term
         )
 
-    def reject_stale_term(self, source: str, prev_index: int, round_: int) -> None:  # noqa: ARG002 - used by a mutant
+    def reject_stale_term(self, source: str, prev_index: int, round_: int) -> None:  # noqa: ARG002 - overrides use it
         """Send the current term to a stale leader. Otherwise the two servers could ignore each other for ever.
 
         The reply does not echo the heartbeat round. The sender might have won the current term in the meantime. It

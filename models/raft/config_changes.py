@@ -107,7 +107,7 @@ class ConfigChanges:
     def sample_for_catch_up(self) -> None:
         """Sample the last log index for `is_caught_up`. Every heartbeat calls this."""
         samples = self._last_index_samples
-        if len(samples) == 1 and samples[0][1] == self._log.last:  # the log has not grown for a whole window
+        if len(samples) == 1 and samples[0][1] == self._log.last:  # the only sample is still current
             return
         now = self._node.monotonic()
         samples.append((now, self._log.last))

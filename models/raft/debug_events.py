@@ -12,11 +12,11 @@ class FollowerReplied(Event):
 
 
 class LeaderSampled(Event):
-    """A leader emits this once per maximum election timeout. During a transfer it accepts no proposals."""
+    """A leader emits this once per maximum election timeout. `last` is the last index of its log."""
 
     term: int
     last: int
-    is_transferring: bool
+    is_transferring: bool  # during a leadership transfer, the leader accepts no proposals
 
 
 class WriteEnded(Event):
@@ -27,9 +27,9 @@ class WriteEnded(Event):
 
 
 class ChangeConfirmed(Event):
-    """An operator was told that its request to learn, promote or remove `server` has given this configuration."""
+    """A leader confirmed an operator's request to change the role of `server`, and reported the resulting members."""
 
-    verb: str
+    verb: str  # learn (add as a learner), promote or remove
     server: str
     voters: tuple[str, ...]
     learners: tuple[str, ...]

@@ -3,7 +3,7 @@
 After an election timeout a server first requests pre-votes, which change no term. It campaigns when a majority grants
 them. A server that recently heard from a leader denies votes. A leader that hears from no majority steps down.
 
-Each rule has its own method, so that a mutant (a planted bug) can override it.
+Each rule has its own method, so that a mutation test can override it.
 """
 
 from collections.abc import Sequence
@@ -56,7 +56,7 @@ class Election:
         return self.role == LEADER
 
     def initial_leader_contact(self) -> int | None:
-        """With leases, assume that a leader sent a message just before the restart. Its lease might still be valid."""
+        """With lease reads, assume that a leader was heard just before this start. Its lease might still be valid."""
         return self._node.monotonic() if self._settings.reads == "lease" else None
 
     # Campaigning
@@ -109,7 +109,7 @@ class Election:
         if self.votes_for_itself(pre):
             self._record_vote(self._node.name)
 
-    def votes_for_itself(self, pre: bool) -> bool:  # noqa: ARG002 - used by a mutant
+    def votes_for_itself(self, pre: bool) -> bool:  # noqa: ARG002 - overrides use it
         return True
 
     # Voting
@@ -160,7 +160,7 @@ class Election:
         """A pre-vote needs a future term; a vote needs at least the current term."""
         return request.term <= self._hard_state.term if request.pre else request.term < self._hard_state.term
 
-    def accepts_candidate(self, source: str) -> bool:  # noqa: ARG002 - used by a mutant
+    def accepts_candidate(self, source: str) -> bool:  # noqa: ARG002 - overrides use it
         """Accept a candidate even if the local configuration omits it. A newer configuration might include it."""
         return True
 

@@ -52,7 +52,7 @@ class Membership:
         entries = self._log.configurations
         return entries[-1][0] if entries else 0
 
-    # Updates. They are separate methods so that a mutant (a planted bug) can override one.
+    # Updates. They are separate methods so that a mutation test can override one.
 
     def on_config_appended(self) -> None:
         self._adopt(self.current_config())

@@ -20,7 +20,7 @@ from sim import Actor, Model, Parameters, System
 
 def build(system: System[Settings, Parts]) -> None:
     settings = system.parameters
-    parts = system.parts(Parts())  # the class of each server component; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the class of each server component; a mutation test replaces one
     initial_config = bootstrap(system.servers, settings.voters, settings.learners)
     for name in system.servers:
         system.server(name, partial(RaftNode, settings, initial_config, parts))

@@ -1,4 +1,4 @@
-"""The components of a Raft server. A mutant (a planted bug) replaces one with a subclass that overrides one rule."""
+"""The components of a Raft server. A mutation test replaces one with a subclass that overrides one rule."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

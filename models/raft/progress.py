@@ -59,7 +59,7 @@ class Progress:
         self.mode = PROBE
         self.probe_sent = False
         self.echoed_round = 0  # the newest heartbeat round that the follower echoed; it confirms reads
-        self.first_round = first_round  # a reply to an earlier round was sent before the follower joined
+        self.first_round = first_round  # replies to earlier rounds date from before the follower joined
         self.replied_since_heartbeat = True
         self.recently_active = False  # replied since the last CheckQuorum
         self.snapshot: OutgoingSnapshot | None = None  # in mode SNAPSHOT

@@ -50,7 +50,7 @@ class Settings(Parameters):
     attempt_timeout: Duration = 250 * MS
     """How long a client waits for one reply before it retries."""
     debug_events: bool = False
-    """Emit extra events, with which the checks see a wrong step before it does harm. This changes the fingerprint."""
+    """Emit extra events, so that the checks see a wrong step before it does harm. This changes the trace's hash."""
 
     @pydantic.model_validator(mode="after")
     def _check_consistency(self) -> "Settings":

@@ -30,5 +30,5 @@ class LogInvariant(Invariant):
 
 
 def short_hash(digest: bytes | None) -> str:
-    """Format a hash for a verdict, as its first 8 hex digits."""
+    """Return the first 8 hex digits of a hash, for a violation message."""
     return digest.hex()[:8] if digest else "None"

@@ -189,8 +189,8 @@ class QuorumLog(LogInvariant):
         self.judged = True
         self._highest_commit = commit
         self._voters = self._logs.newest_config(commit.node, self._initial_config)[0]
-        # A voter's copy counts if none of the newly committed entries is corrupt (faulty) there. It also counts if it
-        # was readable before a restart.
+        # A voter counts if none of the newly committed entries is corrupt (faulty) on its disk. It also counts if it
+        # could read these entries before a restart.
         intact_copies = 0
         for voter in self._voters:
             log = self._logs.by_server[voter]

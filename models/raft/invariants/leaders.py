@@ -1,7 +1,8 @@
-"""Checks of a Raft leader's single steps. They need `debug_events`. Section numbers refer to Ongaro's dissertation.
+"""Checks of when a Raft leader steps down and how it changes the membership. They need the setting `debug_events`.
 
-The checks measure time in samples. A leader takes one sample per maximum election timeout of its own clock, so pauses
-and clock faults do not affect the limits.
+A leader emits a sample (`LeaderSampled`) once per maximum election timeout on its own clock. The checks measure time by
+counting these samples, so pauses and clock faults do not affect the time limits. Section numbers refer to Ongaro's
+dissertation.
 """
 
 from collections import deque
@@ -15,27 +16,27 @@ from sim import Emitted
 from sim.invariants import Invariant, node_and_time, sees
 
 PATIENCE = 3
-"""A step that is due within two election timeouts must be taken within this many samples."""
+"""A leader should step down or abort a transfer within two election timeouts. The check allows this many samples."""
 
 
 @dataclass(slots=True)
 class _Term:
-    """One leader's term. The integers count its samples."""
+    """One leader's term. Each field that ends in `_at` holds the value of `samples` at that moment."""
 
     voters: tuple[str, ...]
     samples: int = 0
     changed_at: int = 0  # when the voters last changed
     transfer_at: int = 0
     replied_at: dict[str, int] = field(default_factory=dict)  # by follower
-    removal_index: int = 0  # of the newest configuration, if the leader is no voter in it
+    removal_index: int = 0  # the index of the newest configuration, if its voters do not include the leader
     is_removed: bool = False
 
 
 class LeaderYields(Invariant):
-    """A leader does not block the group.
+    """A leader must not block the group.
 
-    It steps down when it hears no majority (CheckQuorum, 6.2) or when its removal is committed (4.2.2). It gives up a
-    leadership transfer that does not complete (3.10).
+    It must step down when no majority replies to it (CheckQuorum, 6.2) or when its removal is committed (4.2.2). It
+    must abort a leadership transfer that does not complete (3.10).
     """
 
     name = "leader-yields"
@@ -94,9 +95,10 @@ class LeaderYields(Invariant):
 
 
 class ChangesAsRequested(LogInvariant):
-    """A membership change does what the operator asked, to one server. A new voter was a learner that had caught up.
+    """A membership change must do what the operator asked, and must add or remove at most one server.
 
-    Promoting a learner that lags behind could stop the group until that learner has caught up (4.2.1).
+    Only a learner that has caught up may become a voter. A new voter that lags behind could keep the group from
+    committing until it has caught up (4.2.1).
     """
 
     name = "changes-as-requested"

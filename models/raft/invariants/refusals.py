@@ -1,4 +1,4 @@
-"""Checks that a Raft server's refusals have true reasons: denied votes, discarded entries and refused writes."""
+"""Checks that a Raft server denies a vote, discards an entry or refuses a write only for a valid reason."""
 
 from models.raft.debug_events import WriteEnded
 from models.raft.election import DENIAL_LEADER_ACTIVE, DENIAL_NEW_DISK
@@ -21,10 +21,11 @@ from sim.invariants import Invariant, node_and_time, sees
 
 
 class DenialJustified(LogInvariant):
-    """A server denies a vote only for an old term, a log that is behind, or a vote that it has cast (Figure 2).
+    """A server may deny a vote if the candidate's term is old, if the candidate's log is behind, or if it has voted.
 
-    It may also deny a vote while it hears a leader, or after its disk was replaced. Any other denial can leave the
-    group without a leader. The check skips servers with corrupt entries, because they must guess their last terms.
+    These reasons are from Figure 2 of the Raft paper. A server may also deny a vote while it hears from a leader, or
+    after its disk was replaced. Any other denial can leave the group without a leader. The check skips servers with
+    corrupt entries, because such a server might not know the term of its last entry.
     """
 
     name = "denial-justified"
@@ -66,7 +67,8 @@ class DenialJustified(LogInvariant):
 class DiscardJustified(LogInvariant):
     """A leader discards a corrupt entry only after a majority of the voters has denied having it, in the leader's term.
 
-    A server that holds the entry, even a corrupt or compacted copy, must not deny it (Alagappan et al., FAST 2018).
+    A server that holds the entry, even a corrupt or compacted copy, must not claim to lack it (Alagappan et al.,
+    FAST 2018).
     """
 
     name = "discard-justified"
@@ -123,10 +125,10 @@ class DiscardJustified(LogInvariant):
 
 
 class OutcomeTrue(Invariant):
-    """A confirmed write executes once, a refused write never, and any other write at most once.
+    """A confirmed write must execute exactly once, and a refused write not at all. Any other may execute once.
 
-    This holds across all sessions in which the client has sent the write. Unlike linearizability, the check needs no
-    read that observes the write. It needs `debug_events`.
+    This holds across all sessions in which the client has sent the write. A linearizability check sees a wrong
+    outcome only through a later read, but this check needs no read. It needs the setting `debug_events`.
     """
 
     name = "outcome-true"

@@ -67,7 +67,7 @@ class LogMatching(Invariant):
 class MatchIndexCorrect(LogInvariant):
     """A leader's matchIndex for a follower never falls, and covers only entries that the follower stored (Figure 2).
 
-    A follower can leave, lose entries and rejoin. The lost entries then no longer count as stored.
+    A follower can leave the group, lose entries and rejoin. The lost entries then no longer count as stored.
     """
 
     name = "match-index-correct"

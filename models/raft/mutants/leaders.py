@@ -1,4 +1,7 @@
-"""Raft's mutants that harm availability or a single client. The checks of single steps find them in a swarm."""
+"""Planted bugs in a Raft leader that harm availability or a single client. Each class overrides one rule.
+
+`replaces` names the component, `breaks` lists the checks that can catch the bug, and `scenario` exposes it.
+"""
 
 from typing_extensions import override
 
@@ -51,7 +54,7 @@ class PromotesLagging(ConfigChanges):
     seeds=20,
 )
 class ExpiresAfterExecuting(Proposals):
-    """Reports an expired session for an executed write whose entry ends a snapshot."""
+    """Executes a write, but tells the client that its session has expired if a snapshot is due at that index."""
 
     @override
     def reply(self, entry: Entry, value: bytes | None) -> None:

@@ -137,7 +137,7 @@ class YieldsToSnapshot(Repair):
     scenario="rot-snapshot-end",
 )
 class ForgetsCovered(MarkedLog):
-    """Discards its whole log when the snapshot's last entry is corrupt there."""
+    """Discards its whole log when the log's copy of the snapshot's last entry is corrupt."""
 
     @override
     def id_from_snapshot(self, index: int) -> EntryId | None:

@@ -60,7 +60,7 @@ class MarkedLog(RepairableLog):
         """Return True if the snapshot covers all corrupt marks and no mark from `index` on is intact."""
         return last_marked <= self._snapshot.index and max(self._marks, default=0) < index
 
-    def keeps_faulty(self, index: int) -> bool:  # noqa: ARG002 - hook for a mutant
+    def keeps_faulty(self, index: int) -> bool:  # noqa: ARG002 - mutation tests override this
         """Keep a faulty entry and its successors, because they might be committed."""
         return True
 
