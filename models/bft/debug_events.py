@@ -21,7 +21,7 @@ from sim import Event
 from sim.agreement import digest_of
 
 Vote = int | bytes | str | None
-"""What a message supports. Messages with a certificate have None, because other events report certificates."""
+"""The value that a message votes for. It is None for signed votes and certificates, which other events report."""
 
 
 class MessageSent(Event):
@@ -75,7 +75,10 @@ class CommandAnswered(Event):
 
 
 def summary_of(body: Body) -> tuple[str, int, Vote]:
-    """Return a message's kind, its round or stage (0 if it has none), and what it supports."""
+    """Return a message's class name, its round or stage (0 if it has none), and its `Vote`.
+
+    For a coin share, the third item is the coin's phase.
+    """
     value: Vote = None
     if isinstance(body, (RbcSend, RbcEcho, RbcReady, Bval, Aux, Echo1, Echo2, Echo3, Decide)):
         value = body.value

@@ -34,7 +34,7 @@ from sim.agreement import (
 def build(system: System[Settings, Parts]) -> None:
     """Create the parties (servers), a client for each workload script, and the node that supplies inputs."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the protocol classes, which the scenario may replace with buggy ones
+    parts = system.parts(Parts())  # the protocol classes, which a mutation test may replace
     for name in system.servers:
         system.server(name, partial(Party, settings, system.servers, parts))
     for script in system.scripts:

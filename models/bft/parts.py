@@ -1,6 +1,6 @@
 """The replaceable classes of a party (a server in Byzantine agreement).
 
-A mutant (a planted bug) replaces a class with a subclass that overrides one method.
+A mutation test replaces a class with a subclass that overrides one method.
 """
 
 from collections.abc import Mapping

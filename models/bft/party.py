@@ -32,7 +32,7 @@ T = TypeVar("T")
 class Party(PartyBase):
     """A party, from one start to the next crash. `PartyBase` documents the methods that protocols call.
 
-    `parts` holds the component classes, which a scenario can replace to plant a bug.
+    `parts` holds the component classes, which mutation tests replace with buggy subclasses.
     """
 
     hear = Renamed("dispatch")

@@ -76,7 +76,7 @@ class Settings(Parameters):
     buffer_quota: Annotated[int, pydantic.Field(strict=True, ge=1)] = 1024
     """The most early messages of one sender in a buffer. A party has a buffer, and so does each protocol instance."""
     debug_events: pydantic.StrictBool = False
-    """Emit an event for each message, with which the checks see a wrong step. This changes the fingerprint."""
+    """Emit an event for each message, so that the checks can judge each step. This changes the trace's hash."""
 
     # The remaining parameters select variants of Prioritized-MVBA. There, only the members of a random committee
     # propose. Each party recommends (forwards) the first certified proposal that it receives. The parties then vote on

@@ -1,4 +1,4 @@
-"""Byzantine behaviours that sign, with the node's own key, what the protocol does not allow them to say."""
+"""Byzantine behaviours that forge votes and client commands. The faulty node signs them with its own key."""
 
 from typing import ClassVar, cast
 
@@ -14,7 +14,10 @@ FORGED_SERIAL = 1_000_000
 
 
 class FlipsVotes(Behaviour):
-    """Precedes each vote of a validated binary agreement with another one, correctly signed but not justified."""
+    """Before each vote in a validated binary agreement, sends a vote for another value.
+
+    The extra vote is correctly signed, but its justification is copied from the real vote.
+    """
 
     verb: ClassVar[str] = "flips"  # the behaviour's name in scenarios
 
@@ -38,7 +41,7 @@ class FlipsVotes(Behaviour):
 
 
 class ForgesCommands(Behaviour):
-    """In the replicated log, adds a command to its batches that the named client has never signed."""
+    """In the replicated log, adds a command to each batch that it proposes, in the name of a client."""
 
     verb: ClassVar[str] = "forges-commands"
 

@@ -126,7 +126,7 @@ class BinaryAgreement(RoundHost):
             self._on_decided(self, value)
 
     def after_decision(self) -> None:
-        """Hook for mutants. A correct party keeps taking part until a quorum has decided."""
+        """Do nothing: a party must keep taking part until a quorum has decided. Mutation tests override this."""
 
     @handles(Decide)
     def decide_arrived(self, source: str, message: Decide) -> None:

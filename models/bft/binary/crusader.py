@@ -52,7 +52,7 @@ class Bca(Round):
         self._send_echo3()
         self._output()
 
-    def may_echo2(self, value: int) -> bool:  # noqa: ARG002 - a mutant looks at the value
+    def may_echo2(self, value: int) -> bool:  # noqa: ARG002 - overrides may use the value
         """Allow one ECHO2 per round, so that at most one value gets a quorum of ECHO2 messages."""
         return not self._sent_echo2
 
@@ -63,7 +63,7 @@ class Bca(Round):
             self.after_echo2()
 
     def after_echo2(self) -> None:
-        """Hook for mutants; does nothing."""
+        """Do nothing. Mutation tests override this."""
 
     def _send_echo3(self) -> None:
         if self._sent_echo3:

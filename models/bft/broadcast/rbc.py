@@ -47,8 +47,8 @@ class ReliableBroadcast(Protocol):
         elif self._leader_values.add(source, message.value) or self.may_echo_again(message.value):
             self._echo(message.value)
 
-    def may_echo_again(self, value: bytes) -> bool:  # noqa: ARG002 - a mutant looks at the value
-        """Hook for mutants. A correct party echoes only the first value."""
+    def may_echo_again(self, value: bytes) -> bool:  # noqa: ARG002 - overrides may use the value
+        """Return False, because a party must echo only the leader's first value. Mutation tests override this."""
         return False
 
     def _echo(self, value: bytes) -> None:

@@ -36,7 +36,7 @@ class Crypto:
         """Build a tag. If any of the five fields were omitted, a signature could be replayed in another context."""
         return Tag(protocol, instance, phase, round_number, proposer)
 
-    def may_sign(self, tag: Tag, digest: bytes) -> bool:  # noqa: ARG002 - a mutant looks at the digest
+    def may_sign(self, tag: Tag, digest: bytes) -> bool:  # noqa: ARG002 - an override uses the digest
         """Allow at most one signature per tag, whatever the value."""
         return tag not in self.signed
 

@@ -66,7 +66,7 @@ class PartyBase(Actor):
 
     @abstractmethod
     def instantiate(self, reference: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        """Instantiate the class `reference`. If the scenario plants a bug in that class, use the buggy subclass."""
+        """Instantiate the class `reference`. If a mutation test replaces that class, use the replacement."""
 
     @abstractmethod
     def find(self, instance: str) -> "Protocol | None":

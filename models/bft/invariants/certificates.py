@@ -27,7 +27,7 @@ class StepsCertified(HonestInvariant):
         super().__init__(f=f)
         self._decides_proposals = decides_proposals
         self._certificates: set[tuple[str, str, str, Value, bytes]] = set()
-        """(party, instance, phase, round, digest). A certificate is entered under its instance and under the root."""
+        """(party, instance, phase, round, digest). Each is stored under its instance and its top-level instance."""
         self._certified_digests: set[tuple[str, str, bytes]] = set()  # (party, root instance, digest)
         self._proofs_for_one: set[tuple[str, str]] = set()  # (party, binary agreement)
 

@@ -83,7 +83,7 @@ class OutputBeforeCoin(HonestInvariant):
 
 
 class CoinStaysSecret(HonestInvariant, CoinSecrecy):
-    """No coin is revealed with too few shares. The thresholds come from the scenario: a party might be buggy."""
+    """No coin is revealed with too few shares. A party's thresholds might be wrong, so the check uses the settings."""
 
     def __init__(self, settings: Settings, quorums: Quorums) -> None:
         super().__init__(partial(_threshold, settings, quorums), f=quorums.f)

@@ -1,6 +1,7 @@
 """Checks that reliable links lose no message, and that the replicated log serves its clients' commands.
 
-Quorums and retrying clients hide such losses until several of them coincide. The checks need `debug_events`.
+Other checks seldom notice one lost message or command, because a quorum does not need every party and clients retry.
+These checks need the setting `debug_events`.
 """
 
 from dataclasses import dataclass, field
@@ -30,9 +31,9 @@ def _is_overdue(since: Emitted, record: RunRecord) -> bool:
 
 
 class LinksDeliver(HonestInvariant):
-    """After the faults are healed, every message between correct parties arrives.
+    """After the faults are healed, every message between honest, running parties must arrive.
 
-    With a journal (`durable`), the receiver must still know the message after its last restart.
+    If parties journal their messages (`durable`), the receiver must still have the message after its last restart.
     """
 
     name = "links-deliver"
@@ -63,7 +64,7 @@ class LinksDeliver(HonestInvariant):
         correct = [name for name in self._members if name not in self.byzantine and name not in record.down]
         for sender in correct:
             if not self._durable and any(span.kind == "crash" and sender in span.targets for span in record.faults):
-                continue  # it has forgotten the messages that it had to retransmit
+                continue  # the crash erased the messages that the sender had to retransmit
             for sent in self._sent.get(sender, ()):
                 event = sent.event
                 key = (sender, event.instance, event.kind, event.round, event.value)
@@ -78,7 +79,7 @@ class LinksDeliver(HonestInvariant):
 
 @dataclass(slots=True)
 class _Log:
-    """One incarnation of a party. Commands are keyed by (client, serial number)."""
+    """The commands of a party between two restarts. They are keyed by (client, serial number)."""
 
     incarnation: int
     delivered: set[Value] = field(default_factory=set)
@@ -88,9 +89,10 @@ class _Log:
 
 
 class CommandsServed(HonestInvariant):
-    """A party proposes each command until it is delivered, delivers it once, and answers it and every retry.
+    """A party must propose each command until the log delivers it, and must deliver it only once.
 
-    It delivers only commands that their clients have signed.
+    The party must then reply to the command, and to every retry of it. It must not deliver a command that the client
+    has not signed.
     """
 
     name = "commands-served"

@@ -1,7 +1,8 @@
 """Checks that a party in Byzantine agreement takes each step only after enough parties have supported it.
 
-With too low a threshold, nearly all runs still agree. The check compares each step with the messages that the party has
-received, so it needs no unlucky schedule. It needs `debug_events`. The thresholds are those of the papers.
+Even if a threshold is too low, the parties still agree in nearly all runs. This check finds such a bug without a
+disagreement, by comparing each step with the messages that the party has received. It needs the setting `debug_events`.
+Each threshold comes from the paper that describes the protocol.
 """
 
 from typing import NamedTuple
@@ -20,7 +21,10 @@ _SENT_ONCE = ("RbcEcho", "RbcReady", "FragmentEcho", "FragmentReady", "Echo2", "
 
 
 class Need(NamedTuple):
-    """So many distinct parties must have sent this. A kind in lower case is a certificate or the party's own step."""
+    """A requirement that at least `senders` distinct parties have sent a message with this kind, round and value.
+
+    A kind in lower case names no message. It names a certificate that the party holds, or one of its own earlier steps.
+    """
 
     senders: int
     kind: str
@@ -29,11 +33,11 @@ class Need(NamedTuple):
 
 
 Rule = list[list[Need]]
-"""The ways to justify a step. Each way lists its needs. A step without a way is not judged."""
+"""A step is justified if all needs in one of the inner lists are met. An empty rule allows any step."""
 
 
 class Rules:
-    """The rules of one group. `Quorums` is under test, so the thresholds are computed again here."""
+    """The rule for each step. The thresholds are computed again here, because the parties' `Quorums` might be wrong."""
 
     def __init__(self, settings: Settings, n: int, f: int) -> None:
         self._protocol = settings.protocol
@@ -79,7 +83,10 @@ class Rules:
         return self._after_votes({"bca": "Echo3", "mmr14": "Aux"}.get(self._protocol, "Conf"), round_, value)
 
     def _after_votes(self, kind: str, round_: int, value: Vote) -> Rule:
-        """A bit needs a quorum of votes for it. None needs a quorum of any votes, and support for both bits."""
+        """Return the rule for a step that follows votes of `kind`.
+
+        A value of 0 or 1 needs a quorum of votes for it. None needs a quorum of any votes, and support for both bits.
+        """
         if value is None:
             return [[Need(self.quorum, kind, round_), *self._both_bits(round_)]]
         return [[Need(self.quorum, kind, round_, value)]]
@@ -90,7 +97,7 @@ class Rules:
 
 
 class ThresholdsMet(HonestInvariant):
-    """An honest party sends, outputs and decides only with the support that its protocol requires, and votes once."""
+    """An honest party must take each step only with the support that its protocol requires, and must not vote twice."""
 
     name = "thresholds-met"
     required_events = (MessageSent,)

@@ -66,7 +66,7 @@ class CandidateLoop:
         self.advance()
 
     def on_all_rejected(self, iteration: int) -> None:
-        """Do nothing, because this happens only with more than f faults. A planted bug overrides this."""
+        """Do nothing, because this happens only with more than f faults. A mutation test overrides this."""
 
     def receive(self, source: str, vote: Vote) -> None:
         in_range = 0 <= vote.round < self._owner.quorums.n

@@ -186,7 +186,7 @@ class Pmvba(PromotionHost):
             self.multicast(Recommend(candidate, proof))
 
     def may_recommend(self) -> bool:
-        """Recommend without waiting for a second proof, since f members may be silent. A mutant overrides this."""
+        """Do not wait for a second proof, since f members may be silent. A mutation test overrides this."""
         return True
 
     def _order_revealed(self, iteration: int, number: int) -> None:  # noqa: ARG002
@@ -262,7 +262,7 @@ class Pmvba(PromotionHost):
         return request in self._answered_requests
 
     def may_answer(self) -> bool:
-        """Hook for mutants. A party must reply even after deciding: it might be the only one with the value."""
+        """Return True. A party must reply even after deciding, because it might be the only one with the value."""
         return True
 
     def _reply_to_requests(self, candidate: str) -> None:

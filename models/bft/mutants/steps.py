@@ -1,4 +1,7 @@
-"""Mutants (planted bugs) that quorums and retries hide in nearly all runs. The checks of single steps find them."""
+"""Mutants (planted bugs) of Byzantine agreement that seldom change the outcome of a run.
+
+Quorums and retries hide these bugs, so they are found by checks that judge each step of a party.
+"""
 
 from typing_extensions import override
 
@@ -15,7 +18,7 @@ from models.bft.services.replicated_log import ReplicatedLog
     "rbc-ready-after-one", replaces="rbc", breaks="thresholds-met", source=DERIVED, scenario="swarm-broadcast", seeds=20
 )
 class ReadyAfterOne(ReliableBroadcast):
-    """Sends READY after f READY messages, which may all be Byzantine."""
+    """Sends READY after f READY messages, which may all come from Byzantine parties."""
 
     @override
     def should_amplify(self, value: bytes) -> bool:
@@ -31,7 +34,7 @@ class ReadyAfterOne(ReliableBroadcast):
     seeds=20,
 )
 class AnyCoin(AbbaValidator):
-    """Accepts a soft pre-vote for either bit."""
+    """Accepts either bit in a pre-vote that should follow the common coin."""
 
     @override
     def _matches_coin(self, round_number: int, value: int, reason: Justification) -> bool:
@@ -42,7 +45,7 @@ class AnyCoin(AbbaValidator):
     "one-ack-for-all", replaces="links", breaks="links-deliver", source=DERIVED, scenario="swarm-recovery", seeds=20
 )
 class OneAckForAll(ReliableLinks):
-    """Takes the acknowledgement of one receiver for that of all receivers of a multicast."""
+    """Stops retransmitting a multicast as soon as one receiver has acknowledged it."""
 
     @override
     def on_acknowledged(self, source: str, message: Acknowledged) -> None:

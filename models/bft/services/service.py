@@ -131,5 +131,5 @@ def propose(root: Protocol, value: bytes | int) -> None:
 
 
 def make_root(party: PartyBase, name: str) -> Protocol:
-    """Create an instance of the protocol that the settings select, with the scenario's planted bug if it has one."""
+    """Create an instance of the protocol that the settings select. A mutation test may replace its class."""
     return party.instantiate(_ROOT_PROTOCOLS[party.settings.protocol], party, name)
