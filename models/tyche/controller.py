@@ -29,7 +29,7 @@ class Controller(Actor):
         saved = self.disk.load(SavedIncarnation) or SavedIncarnation(0)
         self.incarnation = self.parts.epochs().after(saved.incarnation, self)  # a higher number at each start
         self.disk.save(SavedIncarnation(self.incarnation))
-        # worker -> its last reported time, paired with the controller's time on receipt. Only a planted bug reads this.
+        # worker -> its last reported time, and the controller's time on receipt. Only a mutation test reads this.
         self.worker_clocks: dict[str, tuple[int, int]] = {}
         self.worker_table = self.parts.worker_table(self.workers, self.settings, self.monotonic, self.emit)
         self.router = Router(self)

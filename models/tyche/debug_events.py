@@ -1,4 +1,4 @@
-"""The events that Tyche's controller and workers emit only with the setting `debug_events`.
+"""The events that a serverless cluster's controller and workers emit only with the setting `debug_events`.
 
 They tell the checks what a node has received and what it believes. `clock_ns` is the node's monotonic clock, so the
 checks can judge time limits even while the node is paused or its clock drifts.
@@ -25,7 +25,10 @@ class RequestEnded(Event):
 
 
 class ReportReceived(Event):
-    """The controller received a worker's report about `container`. For an inventory, `container` is None."""
+    """The controller received a worker's report about `container`.
+
+    `container` is None for an inventory, which is a worker's periodic report of all its containers.
+    """
 
     worker: str
     serial: int
@@ -37,14 +40,17 @@ class InventoryHandled(Event):
     """The controller has applied an inventory and acted on it."""
 
     idle_users: tuple[str, ...]
-    """The users for whom the controller knows an idle container."""
+    """The users who have an idle container, as far as the controller knows."""
     in_flight: tuple[tuple[str, int], ...]
     """Each worker with its number of requests in flight."""
     clock_ns: int
 
 
 class CommandReceived(Event):
-    """A worker received a command that names a preload."""
+    """A worker received a command about a preload: one planned load and unload of a function's ML model.
+
+    `function`, `incarnation` and `n` identify the preload. `keep_ns` says how long to keep the model loaded.
+    """
 
     verb: str  # run, load or unload
     function: str
@@ -52,7 +58,7 @@ class CommandReceived(Event):
     n: int
     clock_ns: int
     keep_ns: int = 0
-    is_for_this_epoch: bool = True
+    is_for_this_epoch: bool = True  # a worker's epoch changes when it restarts
     request: str = ""
 
 

@@ -23,7 +23,7 @@ from sim import Actor, Model, Parameters, System
 def build(system: System[Settings, Parts]) -> None:
     """Deploy the controller on the first node, workers on the others, and a client for each function with arrivals."""
     settings = system.parameters
-    parts = system.parts(Parts())  # the component classes; a mutant (planted bug) replaces one
+    parts = system.parts(Parts())  # the component classes; a mutation test replaces one
     functions = {entry.name: entry.as_function() for entry in settings.functions}
     controller, *workers = system.servers
     system.server(controller, partial(Controller, tuple(workers), settings, parts))

@@ -1,4 +1,4 @@
-"""The replaceable components of the serverless cluster. A planted bug replaces one with a faulty subclass."""
+"""The replaceable components of the serverless cluster. A mutation test replaces one with a faulty subclass."""
 
 from dataclasses import dataclass
 

@@ -179,7 +179,7 @@ class Settings(Parameters):
     """The controller drops an unanswered request this long after the client's last attempt."""
     delay_max: Duration = 500 * MS  # the message delay that the checks allow for
     clock_drift_max: Drift = 1000
-    """The clock drift that leases of preloaded models allow for, in parts per million."""
+    """The clock drift, in parts per million, that a worker allows for when it times the unload of a model itself."""
     queue_max: Positive = 2  # a worker that has the model is preferred unless its queue is longer than this
     retry: Duration = 5 * SECOND  # how long a client waits before it resends a request
     serve_within: Duration = 40 * SECOND
@@ -187,7 +187,7 @@ class Settings(Parameters):
     oracle: bool = False
     """Whether to compare the run with the closed-form prediction of hit rate and memory use."""
     debug_events: bool = False
-    """Emit extra events, with which the checks see a wrong step before it does harm. This changes the fingerprint."""
+    """Emit extra events, so that the checks see a wrong step before it does harm. This changes the trace's hash."""
 
     @property
     def forget_after(self) -> int:

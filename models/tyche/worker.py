@@ -28,7 +28,7 @@ class Worker(Actor):
         self.settings = settings
         self.functions = functions
         self._controller = controller
-        self._parts = parts  # the component classes; a mutant (planted bug) replaces one
+        self._parts = parts  # the component classes; a mutation test replaces one
         self.capacities = (settings.ram_mb, *[settings.gpu_mb] * settings.gpus)
         self.containers = parts.containers(self)  # faults read this even while a pause delays `on_start`
 

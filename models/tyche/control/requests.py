@@ -109,7 +109,7 @@ class Requests:
 
     def _count_as_ended(self, pending: PendingRequest) -> None:
         self._in_flight_by_function[pending.invoke.function] -= 1
-        if pending.worker:  # empty if the request was routed only before the controller restarted
+        if pending.worker:  # empty if this controller has not routed the request yet
             self._in_flight_by_worker[pending.worker] -= 1
 
     def reroute_from(self, worker: str) -> None:

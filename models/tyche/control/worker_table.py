@@ -1,6 +1,6 @@
 """A serverless controller's view of its workers' containers, and of the ML models that are resident in them.
 
-The view is only a hint. A stale entry can delay a request, but never loses the request.
+The view is only a hint. A stale entry can delay a request, but cannot cause its loss.
 
 A worker reports each change of a container, and periodically sends an inventory of all its containers. Each report
 carries the worker's epoch, which rises at a restart, and a serial number. The table accepts a report only if it is

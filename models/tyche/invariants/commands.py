@@ -1,4 +1,7 @@
-"""Checks how a serverless worker follows the commands to load and unload models. The checks need `debug_events`."""
+"""Checks how a serverless worker follows its controller's commands to load and unload ML models.
+
+A preload is one planned load and unload of a function's model. The checks need the setting `debug_events`.
+"""
 
 from dataclasses import dataclass, field
 
@@ -22,7 +25,10 @@ class _Commands:
 
 
 class CommandsOrdered(Invariant):
-    """A late command neither brings back an older preload nor ends a newer one. A worker holds one copy of a model."""
+    """A late command must not bring back an older preload or end a newer one.
+
+    A worker must not hold two preloaded copies of a model.
+    """
 
     name = "commands-ordered"
     claim = "no late command undid a newer one"
@@ -75,7 +81,7 @@ class CommandsOrdered(Invariant):
 
 @dataclass(slots=True)
 class _Lease:
-    """The times, on the worker's clock, between which a preloaded model's lease must end."""
+    """The times, on the worker's clock, between which the worker must unload a model if no command says so."""
 
     earliest_ns: int
     latest_ns: int
@@ -83,10 +89,11 @@ class _Lease:
 
 
 class LeaseKept(Invariant):
-    """A lease lasts until T_off, and at most a second longer, even if the command to unload is lost.
+    """A model's lease must last until its planned unload (T_off), and at most a second longer, plus clock drift.
 
-    The controller must ask for the time that is left until T_off. The worker counts that time on its own clock from the
-    receipt of the command, so the check holds under every fault.
+    When a lease ends, the worker unloads the model itself, in case the command to unload was lost. The command to load
+    must carry the time that is left until T_off. The worker counts that time on its own clock from the receipt of the
+    command. The check uses the same clock, so it need not excuse any fault.
     """
 
     name = "lease-kept"
@@ -158,7 +165,7 @@ class LeaseKept(Invariant):
                 self.report_violation(load, sentence, variant="too-short")
         self._expired[sample.node] = []
         for key, lease in self._leases[sample.node].items():
-            if lease.was_overdue:  # after a pause, one sample may precede the overdue timer
+            if lease.was_overdue:  # wait for a second sample: after a pause, the first may precede the lease's timer
                 sentence = f"{node_and_time(sample)} still holds {describe(key)}, long after T_off"
                 self.report_violation(sample, sentence, variant="too-long")
             lease.was_overdue = now_ns > lease.latest_ns

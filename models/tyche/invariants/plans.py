@@ -1,4 +1,8 @@
-"""Checks that a serverless controller carries out the preloads that it plans, and keeps its saved arrival times."""
+"""Checks that a serverless controller preloads ML models as planned, and keeps its saved arrival times.
+
+A preload is one planned load and unload of a function's model. The plan is based on the function's window, which holds
+the arrival times of its latest requests.
+"""
 
 from models.tyche import events
 from models.tyche.debug_events import InventoryHandled, InvokeReceived
@@ -8,13 +12,14 @@ from sim import Emitted, RunRecord
 from sim.invariants import Invariant, node_and_time, sees
 
 RECENT = 50
-"""A restored window counts as outdated if it ends in one of this many earlier arrivals."""
+"""The check remembers this many arrivals per function, to recognise a restored window that is outdated."""
 
 
 class PlansFollowed(Invariant):
-    """The controller keeps trying to place a preload that is due, while it knows an idle container of the user.
+    """Once a load is due, the controller must keep trying to place it while the function's user has an idle container.
 
-    If the next request goes to another worker, the controller unloads the model. The check needs `debug_events`.
+    If the function's next request goes to a worker other than the one with the model, the controller must unload the
+    model. The check needs the setting `debug_events`.
     """
 
     name = "plans-followed"
@@ -32,7 +37,7 @@ class PlansFollowed(Invariant):
         self._unsent: dict[str, tuple[Emitted[events.Predicted], int]] = {}  # by function: the plan and its load time
         self._untried_since_ns: dict[str, int] = {}  # by function
         self._last_loads: dict[str, Key] = {}  # by function, until its next request
-        self._loaded_on: dict[Key, str] = {}  # the worker of each load that nobody has ended
+        self._loaded_on: dict[Key, str] = {}  # the worker of each preload that has begun and not ended
         self._superseded: dict[str, Key] = {}  # by the request that supersedes it
         self._unloads_due: dict[Key, Emitted] = {}
 
@@ -110,9 +115,10 @@ class PlansFollowed(Invariant):
 
 
 class WindowsKept(Invariant):
-    """With `windows: saved`, a restart restores each function's arrival times and its last T_off.
+    """With `windows: saved`, a restart must restore each function's window and its last unload delay (T_off).
 
-    The controller emits a prediction only after it has saved the window. A restored window may be newer than that.
+    The controller emits a prediction only after it has saved the window. It can crash in between, so a restored window
+    may be newer than the last prediction.
     """
 
     name = "windows-kept"

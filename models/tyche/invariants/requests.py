@@ -1,4 +1,8 @@
-"""Checks how a serverless controller tracks requests and the reports of its workers. It needs `debug_events`."""
+"""Checks how a serverless controller tracks requests and the reports of its workers.
+
+A worker counts as lost after it has been silent for `lost_after`. An inventory is a worker's periodic report of all its
+containers. The checks need the setting `debug_events`.
+"""
 
 from dataclasses import dataclass
 
@@ -18,10 +22,10 @@ class _Request:
 
 
 class RequestsTracked(Invariant):
-    """The controller knows which requests are in flight, and keeps them on workers that are alive.
+    """The controller must know which requests are in flight, and must move them off lost workers.
 
-    A retry is no arrival. A retry of an answered request does not run again. A request is dropped only after its client
-    has been silent for `forget_after`.
+    It must not count a retry as a new request, or run an answered request again. It may drop a request only after the
+    client has been silent for `forget_after`.
     """
 
     name = "requests-tracked"
@@ -113,7 +117,10 @@ class RequestsTracked(Invariant):
                     self._check_stranded(sample, name, request)
 
     def _check_stranded(self, sample: Emitted[InventoryHandled], name: str, request: _Request) -> None:
-        """Allow two inventory periods. After a pause, overdue timers run before any later message."""
+        """Report a request that stays on a lost worker for more than two inventory periods.
+
+        A pause causes no false alarm, because the controller's overdue timers run before any later message.
+        """
         now_ns = sample.event.clock_ns
         if request.stranded_since_ns is None:
             request.stranded_since_ns = now_ns
@@ -123,7 +130,7 @@ class RequestsTracked(Invariant):
 
 
 class ReportsOrdered(Invariant):
-    """An older report about a container never replaces a newer one. An inventory is a report about all containers."""
+    """An older report about a container must not replace a newer one. This includes inventories."""
 
     name = "reports-ordered"
     claim = "no report of a worker replaced a newer one"

@@ -1,4 +1,7 @@
-"""Checks how a serverless worker gives containers and memory to requests. Sizes are in MB."""
+"""Checks how a serverless worker gives containers and memory to requests that run ML models.
+
+A `pool` is main memory (0) or a GPU. Sizes are in MB.
+"""
 
 from dataclasses import dataclass, field
 
@@ -18,9 +21,9 @@ _TRANSITIONS = {
 
 
 class ContainerExclusive(Invariant):
-    """A container runs one request at a time, of its own user, and only with a model that is completely loaded.
+    """A container must run only one request at a time, and only requests of the user who owns it.
 
-    It holds preloaded models only while it is idle.
+    A request must wait until its model is completely loaded. A container may hold preloaded models only while idle.
     """
 
     name = "container-exclusive"
@@ -99,9 +102,9 @@ class _Worker:
 
 
 class NothingWasted(Invariant):
-    """A request waits only if memory is short, and uses its preloaded model. A model is evicted only to make room.
+    """A request may wait only if memory is short. If its model is preloaded, the request must use that copy.
 
-    The first two rules need `debug_events`.
+    Both rules need the setting `debug_events`. In addition, a worker may evict a model only to make room.
     """
 
     name = "nothing-wasted"

@@ -1,4 +1,7 @@
-"""Planted bugs that retries, leases and inventories hide from clients. Only the checks of single steps find them."""
+"""Planted bugs in a serverless cluster that preloads ML models. Clients still get correct replies despite them.
+
+They are found by checks that judge each step of the controller or a worker.
+"""
 
 from typing_extensions import override
 
@@ -19,7 +22,7 @@ _RECIPE = "crowded-swarm"
     "stays-on-lost", replaces="requests", breaks="requests-tracked", source=COMMON_MISTAKE, scenario="swarm", seeds=20
 )
 class StaysOnLost(Requests):
-    """Leaves requests on a lost worker until their clients retry."""
+    """Leaves requests on a worker that has timed out, until their clients retry."""
 
     @override
     def reroute_from(self, worker: str) -> None:
@@ -62,7 +65,7 @@ class RestoresNothing(Window):
     "late-load", replaces="loads", breaks="commands-ordered", source=COMMON_MISTAKE, scenario=_RECIPE, seeds=20
 )
 class LateLoad(Loads):
-    """Loads a model for a preload that a newer one has superseded."""
+    """Obeys a late command to load a model, although it has already seen a newer command for that function."""
 
     @override
     def is_obsolete(self, preload_id: PreloadId) -> bool:
@@ -73,7 +76,7 @@ class LateLoad(Loads):
     "lease-not-renewed", replaces="loads", breaks="lease-kept", source=COMMON_MISTAKE, scenario=_RECIPE, seeds=100
 )
 class LeaseNotRenewed(Loads):
-    """Does not extend the lease of a model that was kept until T_load."""
+    """Does not extend a model's lease when a command to load finds the model still resident from its last request."""
 
     @override
     def _renew_lease(self, preload_id: PreloadId, keep_ns: int) -> None:
@@ -82,7 +85,7 @@ class LeaseNotRenewed(Loads):
 
 @MUTANTS.add("evicts-all", replaces="loads", breaks="nothing-wasted", source=COMMON_MISTAKE, scenario=_RECIPE, seeds=20)
 class EvictsAll(Loads):
-    """Evicts every preloaded model of a pool, however little memory is needed."""
+    """Evicts every preloaded model from main memory or a GPU, however little memory is needed."""
 
     @override
     def evict(self, pool: int, mb: int, why: str) -> None:
