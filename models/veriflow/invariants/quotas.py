@@ -140,11 +140,14 @@ class NoStarvation(ClusterCheck):
     def _waits_in_strict_order(self, job: Job, waiting: list[Job]) -> bool:
         """With `order: strict`, a job must wait for the jobs ahead of it in its queue, even if they do not fit."""
         return self.settings.order == "strict" and any(
-            other.spec.queue == job.spec.queue
-            and (other.name in self._aged or (-other.spec.priority, other.uid) < (-job.spec.priority, job.uid))
-            for other in waiting
-            if other is not job
+            other.spec.queue == job.spec.queue and self._is_ahead(other, job) for other in waiting
         )
+
+    def _is_ahead(self, other: Job, job: Job) -> bool:
+        """Aged jobs go first among the jobs of their GPU type. Otherwise the priority decides, and then the age."""
+        if other.spec.gpu_type == job.spec.gpu_type and (other.name in self._aged or job.name in self._aged):
+            return (other.name not in self._aged, other.uid) < (job.name not in self._aged, job.uid)
+        return (-other.spec.priority, other.uid) < (-job.spec.priority, job.uid)
 
     def _are_nodes_healthy(self, job: Job) -> bool:
         nodes = [node for node in self.cluster.nodes.values() if node.gpu_type == job.spec.gpu_type]

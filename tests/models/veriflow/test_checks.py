@@ -24,9 +24,9 @@ SETTINGS = Settings.model_validate({"age_max": "10s", "patience": "20s", "ttl": 
 class Told:
     """Facts of a store, shown to the check of liveness."""
 
-    def __init__(self, check: type[Liveness | NoStarvation] = Liveness) -> None:
+    def __init__(self, check: type[Liveness | NoStarvation] = Liveness, settings: Settings = SETTINGS) -> None:
         self.world = ClusterState()
-        self.check = check(self.world, SETTINGS, {}) if check is Liveness else NoStarvation(self.world, SETTINGS)
+        self.check = check(self.world, settings, {}) if check is Liveness else NoStarvation(self.world, settings)
         self._count = 0
         self._states: dict[str, str] = {}
         self.tell(0, e.QueueSet, queue("q", 8))
@@ -140,6 +140,23 @@ def borrowed_from(*, elder: str = "", by_elder: bool = False) -> str:
     report_serial.emit(39, CacheUpdated(0, "", ()))  # a bookmark
     report_serial.job(40, job("late", 1, 1, uid=30), QUEUED)
     return report_serial.verdict(200)
+
+
+def test_in_strict_order_a_job_of_higher_priority_excuses_only_a_job_that_has_not_aged() -> None:
+    def verdict(*, is_aged: bool) -> str:
+        told = Told(NoStarvation, SETTINGS.model_copy(update={"order": "strict"}))
+        told.tell(0, e.QueueSet, queue("q", 7, borrow=1))
+        told.tell(0, e.QueueSet, queue("own", 1, lend=1))
+        told.job(0, job("all", 1, 8, uid=5), RUNNING)
+        told.job(1, job("wish", 1, 1, uid=20, in_queue="own"), QUEUED)
+        wide = job("wide", 2, 8, uid=30, in_queue="own")
+        told.job(1, msgspec.structs.replace(wide, spec=msgspec.structs.replace(wide.spec, priority=9)), QUEUED)
+        if is_aged:
+            told.emit(2, e.JobAged("wish"))
+        told.emit(39, CacheUpdated(0, "", ()))
+        return told.verdict(200)
+
+    assert (verdict(is_aged=False), verdict(is_aged=True)) == ("pass", "fail")
 
 
 def test_who_waits_behind_an_elder_is_not_wronged_by_borrowers() -> None:
