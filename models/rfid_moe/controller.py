@@ -289,7 +289,8 @@ class Controller(Actor):
             if row.kind == FULL and row.number not in self._evicting:
                 counts[row.layer, row.expert] = counts.get((row.layer, row.expert), 0) + 1
         copies = tuple(_copy(row) for row in serving if self._stays_mapped(row, counts))
-        return PlacementMap(self.map.version + 1, copies, alive)
+        heartbeats = tuple((node, self.monitor.heartbeat_serial(node)) for node in epochs)
+        return PlacementMap(self.map.version + 1, copies, alive, heartbeats)
 
     def _stays_mapped(self, row: Row, counts: dict[tuple[int, int], int]) -> bool:
         """Return whether a ready shard belongs in the map.

@@ -92,10 +92,10 @@ class ExpertNode(ShardHost):
         if row.epoch != self.epoch or not self._fence.admits("placement", load.token):
             return
         self.emit(TokenAccepted(load.token))
+        if row.number in self.shards.resident:
+            return
         if row.number in self.shards.forbidden_rows:
             self.send(source, ShardUnloaded(self.epoch, row.number))
-            return
-        if row.number in self.shards.resident:
             return
         shard = ResidentShard(row)
         self.shards.put(shard)

@@ -49,6 +49,7 @@ class PlacementMap(Message):
     version: int
     copies: tuple[Copy, ...]
     alive: tuple[tuple[str, int], ...]
+    heartbeats: tuple[tuple[str, int], ...] = ()  # (live node, serial of the newest heartbeat that the map reflects)
 
 
 def full_bytes(shape: Shape, bytes_per_weight: int) -> int:

@@ -73,9 +73,10 @@ class StagingBuffer:
             node.set_state(shard, READY, why="loaded")
 
     def _reservation(self) -> Row | None:
-        """Return the buffer's VRAM reservation, if the node has one."""
-        resident = self._node.shards.resident.values()
-        return next((shard.row for shard in resident if shard.row.kind == STAGING_BUFFER), None)
+        """Return the buffer's VRAM reservation, unless the node has none or was asked to free it."""
+        shards = self._node.shards
+        buffers = (shard.row for shard in shards.resident.values() if shard.row.kind == STAGING_BUFFER)
+        return next((row for row in buffers if row.number not in shards.forbidden_rows), None)
 
     def clear(self, why: str) -> None:
         shard = self._node.shards.staged

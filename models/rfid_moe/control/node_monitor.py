@@ -38,12 +38,21 @@ class NodeMonitor:
             status.shards = {shard.row: shard.state for shard in beat.shards}
 
     def assume_alive(self, placement: PlacementMap, now: int) -> None:
-        """Let a new leader treat the nodes of the committed map as alive until they time out."""
+        """Let a new leader treat the nodes of the committed map as alive until they time out.
+
+        The leader must ignore heartbeats that are older than the map, because they lack shards that are ready by now.
+        """
+        serials = dict(placement.heartbeats)
         self._initially_mapped = dict.fromkeys(copy.row for copy in placement.copies)
         for node, epoch in placement.alive:
             status = self._statuses.get(node)
             if status is None or status.epoch < epoch:
-                self._statuses[node] = NodeStatus(epoch, now)
+                status = self._statuses[node] = NodeStatus(epoch, now)
+            if status.epoch == epoch and status.serial < serials.get(node, 0):
+                status.serial, status.shards = serials[node], None
+
+    def heartbeat_serial(self, node: str) -> int:
+        return self._statuses[node].serial
 
     def is_alive(self, node: str, now: int) -> bool:
         status = self._statuses.get(node)
