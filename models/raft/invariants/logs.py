@@ -171,6 +171,9 @@ class DurableLogs:
             log.faulty.add(event.index)
         elif isinstance(event, Repaired):
             log.faulty.discard(event.index)
+            if log.chain_hash_at(event.index) == NO_CHAIN:  # a peer may have stored the entry since the restart
+                self._infer_lost_chains(log.chains)
+                log.ever_stored.update(log.chains)
             if event.chain in self._members and log.chain_hash_at(event.index) == event.chain:
                 log.config_indices = sorted({*log.config_indices, event.index})
 
@@ -200,7 +203,8 @@ class DurableLogs:
 
     def _append(self, log: DurableLog, index: int, term: int, chain: bytes) -> None:
         log.append(index, term, chain)
-        self._predecessors.setdefault(chain, (log.chains[-2], term))
+        if chain != NO_CHAIN and (index == 1 or log.chains[-2] != NO_CHAIN):
+            self._predecessors.setdefault(chain, (log.chains[-2], term))
         if chain in self._members:
             log.config_indices.append(index)
 
@@ -220,6 +224,7 @@ class DurableLogs:
         if log.chain_hash_at(event.first - 1) != event.base_chain:
             self._install(log, last=event.first - 1, term=0, chain=event.base_chain)
         recovered = [event.chains[offset : offset + CHAIN_SIZE] for offset in range(0, len(event.chains), CHAIN_SIZE)]
+        self._infer_lost_chains(recovered)
         recovered = [
             self._chain_or_previous(log, event.first + position, chain) for position, chain in enumerate(recovered)
         ]
@@ -229,6 +234,15 @@ class DurableLogs:
         for (first, term), (end, _) in pairwise(bounds):
             for index in range(max(first, common + 1), end):
                 self._append(log, index, term, recovered[index - event.first])
+
+    def _infer_lost_chains(self, chains: list[bytes]) -> None:
+        """Derive each lost chain from the chain after it, if any server has stored both.
+
+        A power failure can leave part of a batch on a disk. No event has reported that server's copies of the batch.
+        """
+        for position in reversed(range(len(chains) - 1)):
+            if chains[position] == NO_CHAIN and chains[position + 1] in self._predecessors:
+                chains[position] = self._predecessors[chains[position + 1]][0]
 
     def _chain_or_previous(self, log: DurableLog, index: int, chain: bytes) -> bytes:
         """Return the recovered chain. If corruption has destroyed it, return the chain last seen at this index."""

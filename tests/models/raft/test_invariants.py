@@ -20,6 +20,7 @@ from models.raft.events import (
     ReadBegan,
     ReadServed,
     Recovered,
+    Repaired,
     SnapshotInstalled,
     StateDigest,
     Truncated,
@@ -36,6 +37,7 @@ from models.raft.invariants.elections import ElectionSafety, HardStateKept, UpTo
 from models.raft.invariants.logs import DurableLogs
 from models.raft.invariants.machines import SameState, StateMachineSafety
 from models.raft.invariants.members import MembersCommitted
+from models.raft.invariants.repairs import RepairedRight
 from models.raft.invariants.replication import AppendOnly, LogMatching, MatchIndexCorrect
 from sim import Check, Emitted, Event, RunRecord
 
@@ -314,3 +316,20 @@ def test_log_fold_knows_the_group_that_a_log_names() -> None:
     assert [len(logs.newest_config(name, (VOTERS, ()))[0]) for name in VOTERS] == [4, 3, 4]
     logs.update(Emitted(9, "n1", 1, 9, Truncated(2, 2)))
     assert logs.newest_config("n1", (VOTERS, ())) == (VOTERS, ())
+
+
+@pytest.mark.parametrize("peer_stores_first", [True, False])
+@pytest.mark.parametrize(("copy", "is_violation"), [(B, False), (X, True)])
+def test_a_repair_of_a_torn_batch_is_judged_by_the_entry_after_the_hole(
+    copy: bytes, *, is_violation: bool, peer_stores_first: bool
+) -> None:
+    """The power failed before n1 could report entries 2 and 3. Entry 2 is lost with its chain."""
+    peer: Story = added("n2", 1, 2, 3)
+    restart: Story = [*added("n1", 1), ("n1", recovered(1, None, A, bytes(8), C)), ("n1", CopyLost(1, 2, 0))]
+    story = [*peer, *restart] if peer_stores_first else [*restart, *peer]
+    check = RepairedRight(DurableLogs())
+    for number, (node, event) in enumerate([*story, ("n1", Repaired(1, 2, 1, copy, "n2"))], 1):
+        for kind, observe in check.event_observers():
+            if isinstance(event, kind):
+                observe(Emitted(number, node, 1, number, event))
+    assert check.violated == is_violation
