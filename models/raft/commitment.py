@@ -2,6 +2,7 @@
 
 from typing import TYPE_CHECKING
 
+from models.raft.debug_events import CommandExecuted
 from models.raft.events import Applied, Committed, StateDigest
 from models.raft.messages import CONFIG, NO_OP, SESSION, Entry
 
@@ -65,6 +66,8 @@ class Commitment:
             node.config_changes.on_committed()
         elif entry.kind != NO_OP:
             effective, value = node.sessions.apply(entry)
+            if effective:
+                node.emit_debug(CommandExecuted(entry.session, entry.serial), at_once=True)
             if index in node.proposals.waiters:
                 node.proposals.reply(entry, value)
         chain = self._log.chain_hash_at(index)

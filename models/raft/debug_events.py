@@ -19,6 +19,16 @@ class LeaderSampled(Event):
     is_transferring: bool  # during a leadership transfer, the leader accepts no proposals
 
 
+class CommandExecuted(Event):
+    """The server executed a committed command. Unlike `Applied`, this event does not wait for pending disk syncs.
+
+    A crash can therefore not lose the event and keep a snapshot that holds the command's effect.
+    """
+
+    session: int
+    serial: int
+
+
 class WriteEnded(Event):
     """A client finished a write. `attempts` holds each (session, serial number) under which it sent the write."""
 

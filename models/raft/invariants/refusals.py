@@ -1,9 +1,8 @@
 """Checks that a Raft server denies a vote, discards an entry or refuses a write only for a valid reason."""
 
-from models.raft.debug_events import WriteEnded
+from models.raft.debug_events import CommandExecuted, WriteEnded
 from models.raft.election import DENIAL_LEADER_ACTIVE, DENIAL_NEW_DISK
 from models.raft.events import (
-    Applied,
     BecameLeader,
     ConfigAppended,
     Denied,
@@ -139,10 +138,9 @@ class OutcomeTrue(Invariant):
         self._executed: set[tuple[int, int]] = set()  # (session, serial number)
         self._writes: list[Emitted[WriteEnded]] = []
 
-    @sees(Applied)
-    def on_applied(self, applied: Emitted[Applied]) -> None:
-        if applied.event.effective:
-            self._executed.add((applied.event.session, applied.event.serial))
+    @sees(CommandExecuted)
+    def on_executed(self, executed: Emitted[CommandExecuted]) -> None:
+        self._executed.add((executed.event.session, executed.event.serial))
 
     @sees(WriteEnded)
     def on_write(self, write: Emitted[WriteEnded]) -> None:

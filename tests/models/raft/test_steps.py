@@ -2,7 +2,7 @@
 
 import pytest
 
-from models.raft.events import LeaderHeard, LeaseAssumedExpired, Recovered, StartRefused
+from models.raft.events import Applied, LeaderHeard, LeaseAssumedExpired, Recovered, StartRefused
 from models.raft.invariants.logs import DurableLogs
 from models.raft.invariants.members import OneLease
 from models.raft.invariants.starvation import operation_spans
@@ -10,7 +10,7 @@ from models.raft.mutants import MUTANTS
 from models.raft.settings import Settings
 from sim import MS, SECOND, Emitted, RunRecord
 from sim.checks.timeline import FaultSpan
-from sim.running import run
+from sim.running import Running, run
 from sim.scenario.loader import load, load_text
 from sim.scenario.yaml_text import Data
 from tests.models.recipes import recipe_of, seeds_of
@@ -146,3 +146,29 @@ def test_a_server_is_not_blamed_for_a_sync_about_which_its_disk_lied() -> None:
         faults=[{"at": "0s", "disk": {"nodes": "n1", "lying-fsync": True}}],
     )
     assert run(loaded, 1).failed == ()
+
+
+KILLED_DURING_SNAPSHOTS = """
+version: 1
+name: killed-during-snapshots
+duration: 4s
+settle: 2s
+systems:
+  kv: {model: raft, nodes: 1, parameters: {group_commit: false, snapshot_every: 2, debug_events: true}}
+network: {latency: 1ms}
+workload: [{clients: 4, rate: 200/s, keys: 1, mix: {put: 1}, timeout: 2s, until: 600ms}]
+faults:
+  - {at: 0s, disk: {nodes: n1, slow: 10}}
+  - {at: 323ms, for: 10ms, pause: {nodes: n1}}
+  - {at: 330ms, for: 1ms, crash: {nodes: n1, disk: keep}}
+"""
+
+
+def test_a_write_counts_as_executed_if_a_crash_keeps_only_its_snapshot() -> None:
+    """The pause holds back an `Applied` event while the disk finishes the snapshot. The crash then loses the event."""
+    running = Running(load_text(KILLED_DURING_SNAPSHOTS), 1, keep_trace=False)
+    events: list[Emitted] = []
+    running.world.subscribe([Applied, Recovered], events.append)
+    assert running.finish().failed == ()
+    restart = [one.event for one in events if isinstance(one.event, Recovered)][-1]
+    assert restart.snapshot_index not in {0, *(one.event.index for one in events if isinstance(one.event, Applied))}
