@@ -55,16 +55,18 @@ class VoteCounted(Event):
 
 
 class CommandSigned(Event):
-    """A client of the replicated log signed a command."""
+    """A client of the replicated log signed a command. `digest` covers the command and its signature."""
 
     serial: int
+    digest: bytes
 
 
 class CommandReceived(Event):
-    """The party received a command from its client."""
+    """The party received a command from a client. It has not verified the signature yet."""
 
     client: str
     serial: int
+    digest: bytes  # of the command and its signature
 
 
 class CommandAnswered(Event):

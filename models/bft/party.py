@@ -21,7 +21,7 @@ from models.bft.parts import Parts
 from models.bft.services.service import IndependentInstances, Service
 from models.bft.settings import Settings
 from sim import Caller, on
-from sim.agreement import Decided, Value
+from sim.agreement import Decided, Value, digest_of
 from sim.deprecation import Renamed, adopt_old_overrides
 from sim.invariants import tag_of
 
@@ -174,7 +174,7 @@ class Party(PartyBase):
         if isinstance(message, Envelope):
             self.emit(MessageReceived(message.instance, source, *summary_of(message.body)))
         elif isinstance(message, Submit):
-            self.emit(CommandReceived(source, message.command.serial))
+            self.emit(CommandReceived(source, message.command.serial, digest_of(message)))
 
     def _emit_sent(self, to: str, instance: str, body: Body) -> None:
         if self.settings.debug_events:

@@ -8,7 +8,7 @@ from models.bft.debug_events import VoteCounted
 from models.bft.events import AbbaDecided, ProofSeen, VoteSent
 from models.bft.invariants.base import HonestInvariant
 from models.bft.multivalued.smvba import NONE
-from sim import Emitted
+from sim import Emitted, RunRecord
 from sim.agreement import Certified, CoinRevealed, Decided, Signed, Value, digest_of, node_and_time
 from sim.invariants import sees
 
@@ -102,7 +102,9 @@ class StepsCertified(HonestInvariant):
 class CountedVotesJustified(HonestInvariant):
     """A validated binary agreement counts a vote only after it has verified the vote's justification.
 
-    The check needs `debug_events`.
+    A soft pre-vote must match the receiver's coin. The receiver can verify that coin from the shares in the vote before
+    it reveals the coin itself, so these votes are judged at the end. If it never reveals the coin, the coin of the
+    other parties counts, unless a `coin` fault can make theirs differ. The check needs `debug_events`.
     """
 
     name = "counted-votes-justified"
@@ -113,7 +115,8 @@ class CountedVotesJustified(HonestInvariant):
         super().__init__(f=f)
         self._certificates: set[tuple[str, Value, Value, Value, bytes]] = set()  # party, instance, phase, round, digest
         self._proofs_for_one: set[tuple[str, str]] = set()  # (party, instance)
-        self._coin_bits: dict[tuple[Value, Value], set[int]] = {}  # by (instance, round)
+        self._coin_bits: dict[tuple[Value, Value], dict[str, int]] = {}  # by (instance, round), then by party
+        self._soft_votes: list[tuple[Emitted[VoteCounted], int]] = []  # each with the coin bit that it needs
 
     @sees(Certified)
     def _on_certified(self, emitted: Emitted[Certified]) -> None:
@@ -129,29 +132,47 @@ class CountedVotesJustified(HonestInvariant):
     def _on_coin(self, emitted: Emitted[CoinRevealed]) -> None:
         coin, value = emitted.event.instance, emitted.event.value  # (instance, phase, round, threshold)
         if isinstance(coin, tuple) and isinstance(value, int):
-            self._coin_bits.setdefault((coin[0], coin[2]), set()).add(value & 1)
+            self._coin_bits.setdefault((coin[0], coin[2]), {})[emitted.node] = value & 1
 
     @sees(VoteCounted)
     def _on_counted(self, emitted: Emitted[VoteCounted]) -> None:
         vote, party = emitted.event, emitted.node
         if vote.value is None:
-            is_justified = all(self._allows_prevote(party, vote, bit) for bit in (0, 1))
+            is_justified = all(self._admit_prevote(emitted, bit) for bit in (0, 1))
         elif vote.phase == "mv":
             is_justified = (party, vote.instance, "pv", vote.round, digest_of(vote.value)) in self._certificates
         else:
-            is_justified = self._allows_prevote(party, vote, vote.value)
+            is_justified = self._admit_prevote(emitted, vote.value)
         if not is_justified:
-            sentence = (
-                f"{node_and_time(emitted)} counted the vote {vote.value} of {vote.source} in phase {vote.phase}, round "
-                f"{vote.round} of {vote.instance}, without a justification"
-            )
-            self.report_violation(emitted, sentence)
+            self._report(emitted)
 
-    def _allows_prevote(self, party: str, vote: VoteCounted, bit: int) -> bool:
+    def _admit_prevote(self, emitted: Emitted[VoteCounted], bit: int) -> bool:
+        """Return whether the party holds the proof for a pre-vote. If the vote also needs a coin, keep it for later."""
+        vote, party = emitted.event, emitted.node
+
         def holds(phase: str, value: int | None) -> bool:
             return (party, vote.instance, phase, vote.round - 1, digest_of(value)) in self._certificates
 
         if vote.round == 1:
             return (party, vote.instance) in self._proofs_for_one if bit else holds("pp", 0)
-        coin_bits = {1} if vote.round == 2 else self._coin_bits.get((vote.instance, vote.round - 1), {0, 1})
-        return holds("pv", bit) or (holds("mv", None) and bit in coin_bits)
+        if holds("pv", bit):
+            return True
+        if vote.round == 2:  # The coin of round 1 is always 1.
+            return holds("mv", None) and bit == 1
+        self._soft_votes.append((emitted, bit))
+        return holds("mv", None)
+
+    def at_end(self, record: RunRecord) -> None:
+        is_common = not any(fault.kind == "coin" for fault in record.faults)
+        for emitted, bit in self._soft_votes:
+            bits = self._coin_bits.get((emitted.event.instance, emitted.event.round - 1), {})
+            if bits.get(emitted.node, bit) != bit or (is_common and bits and bit not in bits.values()):
+                self._report(emitted)
+
+    def _report(self, emitted: Emitted[VoteCounted]) -> None:
+        vote = emitted.event
+        sentence = (
+            f"{node_and_time(emitted)} counted the vote {vote.value} of {vote.source} in phase {vote.phase}, round "
+            f"{vote.round} of {vote.instance}, without a justification"
+        )
+        self.report_violation(emitted, sentence)

@@ -92,7 +92,7 @@ class CommandsServed(HonestInvariant):
     """A party must propose each command until the log delivers it, and must deliver it only once.
 
     The party must then reply to the command, and to every retry of it. It must not deliver a command that the client
-    has not signed.
+    has not signed. A command that the network has altered counts as not received.
     """
 
     name = "commands-served"
@@ -101,7 +101,7 @@ class CommandsServed(HonestInvariant):
 
     def __init__(self, f: int) -> None:
         super().__init__(f=f)
-        self._signed: set[Value] = set()
+        self._signed: dict[Value, set[bytes]] = {}  # the digests, by (client, serial number)
         self._logs: dict[str, _Log] = {}
 
     def _log(self, emitted: Emitted) -> _Log:
@@ -111,12 +111,13 @@ class CommandsServed(HonestInvariant):
 
     @sees(CommandSigned)
     def _on_signed(self, emitted: Emitted[CommandSigned]) -> None:
-        self._signed.add((emitted.node, emitted.event.serial))
+        self._signed.setdefault((emitted.node, emitted.event.serial), set()).add(emitted.event.digest)
 
     @sees(CommandReceived)
     def _on_received(self, emitted: Emitted[CommandReceived]) -> None:
         log, command = self._log(emitted), (emitted.event.client, emitted.event.serial)
-        (log.unanswered if command in log.delivered else log.pending).setdefault(command, emitted)
+        if emitted.event.digest in self._signed.get(command, ()):
+            (log.unanswered if command in log.delivered else log.pending).setdefault(command, emitted)
 
     @sees(CommandAnswered)
     def _on_answered(self, emitted: Emitted[CommandAnswered]) -> None:

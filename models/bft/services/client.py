@@ -7,7 +7,7 @@ from models.bft.debug_events import CommandSigned
 from models.bft.messages.client import Command, Reply, Submit, submit_tag
 from models.bft.settings import Settings
 from sim import MS, Actor, Script, Step, Timeout, on
-from sim.agreement import Value
+from sim.agreement import Value, digest_of
 
 RESEND_INTERVAL = 200 * MS
 
@@ -64,7 +64,7 @@ class LogClient(Actor):
         """
         submit = Submit(command, self.signer.share(submit_tag(command), command))
         if self._debug_events:
-            self.emit(CommandSigned(command.serial))
+            self.emit(CommandSigned(command.serial, digest_of(submit)))
         deadline = self.monotonic() + self._script.timeout_ns
         while (remaining := deadline - self.monotonic()) > 0:
             for name in self._quorums.members:

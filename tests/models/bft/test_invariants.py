@@ -5,11 +5,16 @@ from typing import Literal
 import pytest
 
 from models.bft import CHECKS, Settings
+from models.bft.binary.abba import Abba
+from models.bft.debug_events import VoteCounted
 from models.bft.events import Locked, QuotaExceeded, ValueFixed, ViewEntered
+from models.bft.messages import Justification, PreVote
 from sim import Event, RunRecord, System, Verdict
 from sim.agreement import Certified, CoinReleased, CoinRevealed, Signed, digest_of
 from sim.checks.agreement.base import judge
 from sim.checks.history import History
+from sim.checks.timeline import FaultSpan
+from sim.world.coins import CoinMode
 from tests.models.bft.stage import Stage
 
 VOTE = Signed("1", ("vote", 1, ""), b"v")
@@ -70,3 +75,29 @@ def test_a_step_needs_its_precondition(check: str, legal: list[Event], illegal: 
 def test_a_party_signs_only_the_locked_value(check: str, value: bytes, status: str) -> None:
     events = ValueFixed("1", 1, b"v"), Locked("1", 1), SECOND_VIEW, proposal(digest_of(value))
     assert verdict_of(check, *(("n1", event) for event in events), protocol="vaba").status == status
+
+
+@pytest.mark.parametrize(
+    ("has_coin_fault", "revealer", "status"), [(True, "n2", "pass"), (False, "n2", "fail"), (True, "n1", "fail")]
+)
+def test_only_a_coin_fault_lets_a_soft_prevote_differ_from_the_coin_of_others(
+    has_coin_fault: bool, revealer: str, status: str
+) -> None:
+    """n1 counts a pre-vote that matches its own weak coin. The only revealed coin has the other bit."""
+    stage = Stage(4, corrupt=("n4",), protocol="abba", debug_events=True)
+    stage.world.registry.coins.modes.append(CoinMode(weak=10**9))
+    party, signers = stage.party("n1"), [stage.party(name).signer for name in ("n2", "n3", "n4")]
+    abba = party.find("1/abba0")
+    assert isinstance(abba, Abba)
+    abstentions = [signer.share(abba.tag("mv", 2), None) for signer in signers]
+    certificate = party.signatures.combine(abba.tag("mv", 2), None, abstentions, 3)
+    coins = tuple(signer.coin_share(abba.coin.tag(2)) for signer in signers)
+    bit = stage.world.registry.coins.toss(abba.coin.tag(2), "n1") & 1
+    stage.party(revealer).emit(CoinRevealed((abba.instance, abba.coin.phase, 2, 3), 1 - bit))
+    share = stage.share("n4", abba.tag("pv", 3), bit)
+    stage.say("n4", "n1", PreVote(3, bit, share, Justification("soft", certificate, coins=coins)), abba.instance)
+    assert stage.said(VoteCounted, "n1")
+    faults = (FaultSpan("coin", 0, None, kind="coin"),) if has_coin_fault else ()
+    record = RunRecord(History.from_log([], []), 0, 10**12, 0, stage.names, (), faults)
+    check = CHECKS["counted-votes-justified"](System("abc", stage.names, Settings(protocol="abba")))
+    assert judge(check, stage.events, record).status == status

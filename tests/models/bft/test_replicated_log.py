@@ -7,6 +7,8 @@ from models.bft.messages.binary import Decide
 from models.bft.messages.client import Command, Submit, submit_tag
 from models.bft.settings import MULTIVALUED
 from sim.agreement import Delivered
+from sim.running import run
+from sim.scenario.loader import load_text
 from tests.models.bft.stage import Stage
 
 
@@ -41,3 +43,21 @@ def test_a_message_beyond_the_buffer_quota_is_not_acknowledged(verify: str) -> N
         stage.party("n1").numbered("n2", message)
     stage.deliver("no type")  # lets time pass
     assert len(stage.waiting("Acknowledged")) == 1
+
+
+FLIPPED_COMMANDS = """
+version: 1
+name: flipped-commands
+duration: 3s
+settle: 2500ms
+systems:
+  abc: {model: bft, nodes: 4, parameters: {protocol: smvba, service: log, reliable: true, debug_events: true}}
+network: {latency: 1ms}
+workload: [{clients: 2, rate: 100/s, keys: 1, mix: {put: 1}, timeout: 1s, until: 100ms}]
+faults: [{at: 0s, link: {from: clients, to: servers, both: false, corrupt: 50%, checksum: false}}]
+"""
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_party_need_not_serve_a_command_that_the_network_has_altered(seed: int) -> None:
+    assert run(load_text(FLIPPED_COMMANDS), seed).failed == ()
