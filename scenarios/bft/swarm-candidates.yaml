@@ -19,7 +19,7 @@ nemesis:
   kinds: {pause: 1}
   choose:
     systems.abc.parameters:
-      - {protocol: ckps, instances: 3}
+      - {protocol: ckps, instances: 4}
       - {protocol: pmvba, instances: 4}
       - {protocol: pmvba, instances: 4, recommend: digest}
     systems.abc.parameters.debug_events: [true]
@@ -28,6 +28,8 @@ nemesis:
     systems.abc.nodes: [4, 4, 4, 5]  # with five parties, n - f exceeds 2f + 1
     faults.0.byzantine:
       - {nodes: random:1, silent: {}}
+      - {nodes: n1, silent: {to: n3}}  # n3 must fetch the value of n1 from the others
+      - {nodes: n4, silent: {to: n2}}
       - {nodes: random:1, withhold: {}}
       - {nodes: random:1, equivocate: {}}
       - {nodes: random:1, twin: {}}
@@ -41,6 +43,8 @@ nemesis:
       - {nodes: random:1, own: {name: bft/denies}}
       - {nodes: random:1, own: {name: bft/double}}
       - {nodes: random:1, own: {name: bft/hoards}}
+      - {nodes: random:1, own: {name: bft/bad-value}}
+      - {nodes: random:1, own: {name: bft/bad-value}}
       - {nodes: random:1, own: {name: bft/bad-value}}
       - {nodes: random:1, own: {name: bft/asks, with: {times: 1}}}
       - {nodes: random:1, own: {name: bft/tampers}}

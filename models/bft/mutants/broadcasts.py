@@ -19,7 +19,9 @@ from models.bft.schedulers.foreseen_splitter import public_coin
 from sim.agreement import Share, Tag
 
 
-@MUTANTS.add("rbc-low-echo", replaces="rbc", breaks="termination", source="textbook", scenario="rbc-equivocate")
+@MUTANTS.add(
+    "rbc-low-echo", replaces="rbc", breaks="termination thresholds-met", source="textbook", scenario="rbc-equivocate"
+)
 class LowEcho(ReliableBroadcast):
     """Sends READY after f + 1 echoes."""
 
@@ -53,7 +55,11 @@ class NoAmplify(ReliableBroadcast):
 
 
 @MUTANTS.add(
-    "rbc-deliver-on-echo", replaces="rbc", breaks="termination", source="textbook", scenario="rbc-withheld-echo"
+    "rbc-deliver-on-echo",
+    replaces="rbc",
+    breaks="termination thresholds-met",
+    source="textbook",
+    scenario="rbc-withheld-echo",
 )
 class DeliverOnEcho(ReliableBroadcast):
     """Delivers at the echo threshold."""
