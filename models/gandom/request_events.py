@@ -25,6 +25,7 @@ class WebhookQueued(Event):
     """The provider queued the webhook whose id is `event`. A restart repeats this for each pending webhook."""
 
     event: str
+    now: int  # the provider's wall time, in ns
 
 
 class WebhookArrived(Event):

@@ -53,17 +53,15 @@ class Customer:
             await self._pay(step.key, self._orders[-1], card)
 
     async def _pay(self, sku: str, order: str, card: str) -> None:
-        """Pay, and try another card whenever one is declined."""
+        """Pay, and try another card whenever one is declined and the order still awaits payment."""
         session = self._session
-        with session.client.operation("pay", key=sku, arg=(order, card)) as operation:
-            view = await session.submit_form(self._shop, Pay(order, card))
-            operation.ok(view.state)
-        if (
-            operation.outcome == "ok"
-            and await self._poll_payment(order) == "declined"
-            and not session.has_scripted_steps
-        ):
-            await self._pay(sku, order, self._draw_card())
+        while True:
+            with session.client.operation("pay", key=sku, arg=(order, card)) as operation:
+                view = await session.submit_form(self._shop, Pay(order, card))
+                operation.ok(view.state)
+            if operation.outcome != "ok" or not await self._needs_another_card(order) or session.has_scripted_steps:
+                return
+            card = self._draw_card()
 
     def _draw_card(self) -> str:
         session = self._session
@@ -71,9 +69,9 @@ class Customer:
             return session.random.choice((DECLINED, SLOW_DECLINED))
         return session.random.weighted(CARD_WEIGHTS)
 
-    async def _poll_payment(self, order: str) -> str:
-        """Poll the order until its payment has succeeded or failed. Return ``declined`` or an empty string."""
-        session, outcome = self._session, ""
+    async def _needs_another_card(self, order: str) -> bool:
+        """Poll the order until its payment has succeeded or failed, or the order has closed."""
+        session = self._session
         for _ in range(MAX_POLLS):
             await session.client.sleep(session.random.between(300, 900) * MS)
             try:
@@ -82,10 +80,9 @@ class Customer:
                 )
             except (Timeout, Refused):
                 continue
-            outcome = view.outcome
-            if view.state != AWAITING or outcome:
-                break
-        return outcome
+            if view.state != AWAITING or view.outcome:
+                return view.state == AWAITING and view.outcome == "declined"
+        return False
 
     async def cancel(self, step: Step) -> None:
         if self._orders:

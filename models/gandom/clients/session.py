@@ -27,7 +27,7 @@ class Session:
         self.has_scripted_steps = script.literal is not None
         """True if the scenario lists the operations. Otherwise the client draws their arguments at random."""
         self._timeout_ns = script.timeout_ns
-        self._serial = 0
+        self._serial = client.monotonic()  # 0 at the first start; a restarted client does not reuse request ids
 
     def new_id(self) -> str:
         return f"{self.client.name}.{self.new_number()}"

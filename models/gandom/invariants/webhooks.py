@@ -13,7 +13,8 @@ RETRIED_FOR = 3 * 24 * 3600 * SECOND
 class WebhooksOnce(Invariant):
     """A site must process each webhook once, and acknowledge it only afterwards. The signature must be recent.
 
-    After all faults are healed, every pending webhook must be processed within `within_ns`.
+    After all faults are healed, every pending webhook must be processed within `within_ns`. The exception is a site
+    whose clock is so far from the provider's that it must refuse every signature.
     """
 
     name = "webhooks-once"
@@ -22,9 +23,9 @@ class WebhooksOnce(Invariant):
 
     def __init__(self, within_ns: int) -> None:
         self._within_ns = within_ns
-        self._queued: dict[str, Emitted] = {}
+        self._queued: dict[str, Emitted[WebhookQueued]] = {}
         self._signed_recently: set[str] = set()
-        self._last_stale_arrival: dict[str, Emitted] = {}
+        self._last_stale_arrival: dict[str, Emitted[WebhookArrived]] = {}
         self._processed: dict[str, Emitted] = {}
 
     @sees(WebhookQueued)
@@ -64,7 +65,14 @@ class WebhooksOnce(Invariant):
             if webhook in self._processed or record.down or due > min(record.end_ns, queued.t_ns + RETRIED_FOR):
                 continue
             stale = self._last_stale_arrival.get(webhook)
-            # A clock can stay wrong after its fault has ended. The site then rightly refuses every signature.
-            if not (had_clock_fault and stale is not None and stale.t_ns >= record.settle_ns):
-                sentence = f"webhook {webhook} ({node_and_time(queued)}) was not processed by {format_ns(due)}"
-                self.report_violation(due, sentence, queued, stale, variant="never-processed")
+            # A clock can stay wrong after its fault has ended, or be wrong from the start.
+            if stale is not None and stale.t_ns >= record.settle_ns and (had_clock_fault or _is_skewed(queued, stale)):
+                continue
+            sentence = f"webhook {webhook} ({node_and_time(queued)}) was not processed by {format_ns(due)}"
+            self.report_violation(due, sentence, queued, stale, variant="never-processed")
+
+
+def _is_skewed(queued: Emitted[WebhookQueued], arrived: Emitted[WebhookArrived]) -> bool:
+    """Compare the clocks of provider and site. Half of the tolerance is left for latency, and for drift in between."""
+    provider_offset, site_offset = queued.event.now - queued.t_ns, arrived.event.now - arrived.t_ns
+    return abs(site_offset - provider_offset) > TOLERANCE // 2

@@ -43,7 +43,7 @@ class WebhookSender:
             self.send(letter)
 
     def send(self, letter: Letter) -> None:
-        self._provider.emit(WebhookQueued(_decode(letter.body).id))
+        self._provider.emit(WebhookQueued(_decode(letter.body).id, self._provider.wall_time()))
         self._provider.spawn(self._deliver(letter))
 
     async def _deliver(self, letter: Letter) -> None:
