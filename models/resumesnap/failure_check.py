@@ -9,7 +9,7 @@ from sim import SECOND, Emitted, RunRecord, format_ns
 from sim.invariants import Invariant, node_and_time, sees
 
 START_WITHIN = 10 * SECOND
-"""How long a workflow may take to start once all faults are healed."""
+"""How long a workflow may take to start once all faults are healed and the earlier requests have their workflows."""
 
 
 class FailureJustified(Invariant):
@@ -25,7 +25,7 @@ class FailureJustified(Invariant):
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._accepted: dict[str, Emitted[RequestAccepted]] = {}
-        self._started: set[str] = set()
+        self._started_ns: dict[str, int] = {}
         self._reports: dict[str, str] = {}  # request id -> the state that its workflow reports
         self._timed_out: dict[str, Emitted[RequestEnded]] = {}
 
@@ -37,7 +37,7 @@ class FailureJustified(Invariant):
     def on_recorded(self, emitted: Emitted[Recorded]) -> None:
         event = emitted.event.event
         if isinstance(event, Started):
-            self._started.add(emitted.event.run)
+            self._started_ns.setdefault(emitted.event.run, emitted.t_ns)
         elif isinstance(event, StepScheduled) and event.name == "finish":
             self._reports[emitted.event.run] = unpack(event.input, ReportResult).state
 
@@ -49,7 +49,14 @@ class FailureJustified(Invariant):
             self._timed_out.setdefault(event.id, emitted)
 
     def at_end(self, record: RunRecord) -> None:
-        called_ns = {op.key: op.call_ns for op in record.history}
+        self._check_early_ends(record)
+        if not record.down:
+            self._check_starts(record)
+
+    def _check_early_ends(self, record: RunRecord) -> None:
+        called_ns: dict[object, int] = {}
+        for op in record.history:  # A restarted client reuses its request ids, so keep the first call.
+            called_ns[op.key] = min(op.call_ns, called_ns.get(op.key, op.call_ns))
         for id_, ended in self._timed_out.items():
             accepted = self._accepted[id_]
             # Count from the client's call. A disk sync or a restart can delay `RequestAccepted` past the acceptance.
@@ -58,8 +65,14 @@ class FailureJustified(Invariant):
                 sentence = f"{node_and_time(ended)} failed request {id_} without a cause"
                 early = f"{format_ns(due - ended.t_ns)} before its time was up"
                 self.report_violation(ended, f"{sentence}, {early}", accepted, variant="early-end")
+
+    def _check_starts(self, record: RunRecord) -> None:
+        """The gateway starts workflows one at a time, so each request may wait for those that it accepted earlier."""
+        progress_ns = record.settle_ns
         for id_, accepted in self._accepted.items():
-            due = max(accepted.t_ns, record.settle_ns) + START_WITHIN
-            if id_ not in self._started and due < record.end_ns and not record.down:
+            due = max(accepted.t_ns, progress_ns) + START_WITHIN
+            if id_ in self._started_ns:
+                progress_ns = max(progress_ns, self._started_ns[id_])
+            elif due < record.end_ns:
                 sentence = f"request {id_} ({node_and_time(accepted)}) had no workflow at {format_ns(due)}"
                 self.report_violation(due, sentence, accepted, variant="never-started")

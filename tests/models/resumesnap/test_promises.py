@@ -5,12 +5,14 @@ from pathlib import Path
 import pytest
 
 import sim
-from models.agentflow import pack
+from models.agentflow import pack, unpack
+from models.patterns import Letter
 from models.resumesnap import breaker
 from models.resumesnap.gateway import Gateway
 from models.resumesnap.gateway_client import GatewayClient
-from models.resumesnap.messages import Ack, GeneratedText
+from models.resumesnap.messages import AcceptedRequest, Ack, GeneratedText
 from models.resumesnap.steps import Activities
+from sim.scenario.loader import load_text
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios/resumesnap"
 SHORT = ("duration=2s", "settle=0s", "checks=[]")
@@ -65,3 +67,54 @@ def test_a_broken_rule_is_reported(
         patch.setattr(owner, name, wrong)
         result = sim.run(sim.load(SCENARIOS / f"{scenario}.yaml", overrides), 1)
     assert failure in [f"{verdict.check}/{verdict.variant}" for verdict in result.failed]
+
+
+RESTARTED_CLIENT = """
+version: 1
+name: snap-client
+duration: 20s
+settle: 0s
+systems:
+  snap:
+    model: resumesnap
+    nodes: 10
+    parameters: {deciders: 1, deadline: 8s, quota: 1000}
+workload:
+  - {clients: 1, rate: 1/s, timeout: 300ms, mix: {submit: 1}}
+faults:
+  - {at: 1ms, for: 15s, crash: {nodes: n3}}
+  - {at: 3s, for: 1s, crash: {nodes: c1}}
+"""
+BACKLOG = """
+version: 1
+name: snap-backlog
+duration: 40s
+settle: 15s
+systems:
+  snap:
+    model: resumesnap
+    nodes: 10
+    parameters: {deciders: 1, deadline: 4s, quota: 1000}
+network:
+  latency: {lognormal: {median: 60ms, p99: 80ms}}
+workload:
+  - {clients: 9, rate: 20/s, timeout: 300ms, until: 24s, mix: {submit: 1}}
+faults:
+  - {at: 1s, for: 38s, crash: {nodes: n1}}
+"""
+
+
+@pytest.mark.parametrize("text", [RESTARTED_CLIENT, BACKLOG], ids=["reused-id", "backlog"])
+def test_a_reused_request_id_and_a_draining_outbox_are_no_violations(text: str) -> None:
+    assert not sim.run(load_text(text), 1).failed
+
+
+def test_later_workflows_do_not_excuse_one_that_never_starts(monkeypatch: pytest.MonkeyPatch) -> None:
+    deliver = Gateway._deliver
+
+    async def skip_first(gateway: Gateway, letter: Letter) -> sim.Message:
+        return Ack("") if unpack(letter.body, AcceptedRequest).id == "u1:c1-1" else await deliver(gateway, letter)
+
+    monkeypatch.setattr(Gateway, "_deliver", skip_first)
+    result = sim.run(load_text(RESTARTED_CLIENT, overrides=("faults=[]", "duration=20s", "settle=12s")), 1)
+    assert "never-started" in [verdict.variant for verdict in result.failed]
