@@ -72,7 +72,7 @@ class IsrJustified(LogCheck):
         self._states: dict[int, e.IsrChanged | e.IsrLoaded] = {}
         self._commits: dict[int, Emitted[e.HighWatermark]] = {}  # each partition's highest watermark
         self._registered: set[str] = set()
-        self._unclean: set[int] = set()
+        self._unclean: dict[int, int] = {}  # partition -> the epoch of its first unclean election
         self._proposed: set[tuple[int, int, str]] = set()  # (partition, version, member)
 
     @sees(e.HighWatermark)
@@ -87,7 +87,7 @@ class IsrJustified(LogCheck):
 
     @sees(e.UncleanElection)
     def _on_unclean(self, emitted: Emitted[e.UncleanElection]) -> None:
-        self._unclean.add(emitted.event.partition)
+        self._unclean.setdefault(emitted.event.partition, emitted.event.epoch)
 
     @sees(e.IsrProposed)
     def _on_proposal(self, emitted: Emitted[e.IsrProposed]) -> None:
@@ -96,7 +96,10 @@ class IsrJustified(LogCheck):
 
     @sees(e.IsrLoaded)
     def _on_loaded(self, emitted: Emitted[e.IsrLoaded]) -> None:
-        self._states[emitted.event.partition] = emitted.event
+        event = emitted.event
+        self._states[event.partition] = event
+        if event.epoch < self._unclean.get(event.partition, 0):  # the controller crashed before it stored the election
+            del self._unclean[event.partition]
 
     @sees(e.IsrChanged)
     def _on_change(self, emitted: Emitted[e.IsrChanged]) -> None:

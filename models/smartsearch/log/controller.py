@@ -166,7 +166,8 @@ class Controller(Server):
             return
         self._set_partition_state(elected)
         if unclean:
-            self.emit(UncleanElection(elected.partition, elected.epoch, elected.leader))
+            # A paused process can be killed after it has saved the election, but before it emits a waiting event.
+            self.emit(UncleanElection(elected.partition, elected.epoch, elected.leader), at_once=True)
 
     # In-sync sets
 

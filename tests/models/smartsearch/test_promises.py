@@ -105,6 +105,11 @@ CASES: dict[str, tuple[Steps, Steps, Steps]] = {
         [replicated(), ("n2", ADOPTED)],
         [("n2", ADOPTED)],
     ),
+    "isr-justified/lacks-records/election-not-stored": (
+        [*COMMITTED, log.UncleanElection(0, 2, "n2")],
+        [log.IsrLoaded(0, 2, "n2", ("n2",), ()), ("n2", ADOPTED)],
+        [log.IsrLoaded(0, 1, "n1", ("n1", "n2"), ()), ("n2", ADOPTED)],
+    ),
     "isr-complete/other-record": ([*JOINS, produced(0)], [replicated(), COMMIT], [replicated(digest=b"b"), COMMIT]),
     "epoch-fences/follower": ([*LEADS, produced(0), ("n2", ADOPTED)], [replicated()], [replicated(epoch=0)]),
     "epoch-fences/leader": (LEADS, [("n2", ADOPTED), COMMIT], [COMMIT]),
