@@ -95,9 +95,11 @@ class CasLost(Event):
 class ProbeAnswered(Event):
     """The store answered a request of a probe, which is a test sequence whose correct answers are known.
 
-    `uploads` holds the ids of the uploads that the probe has opened so far.
+    `uploads` holds the id of the upload that the request names. For the commit of a part, it also holds the id of the
+    multipart upload. Ids are unique only within one `store`.
     """
 
+    store: str
     request: str
     expected: str
     found: str

@@ -89,7 +89,7 @@ class Replicator:
             await self._send_next()
 
     def resumes_replication(self) -> bool:
-        """Return whether to continue with a standby that already has a snapshot. Planted bugs override this."""
+        """Return whether to continue with a standby that already has a snapshot. Mutation tests override this."""
         return True
 
     async def _abandon_if_diverged(self) -> bool:

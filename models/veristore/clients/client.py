@@ -84,5 +84,5 @@ class StoreClient(Actor):
         values = KvClient(self, shards, settings.page_max, self.random.child("values"))
         objects = ObjectClient(self, shards, settings, self.random.child("objects"), self._parts.conditional)
         multipart = MultipartClient(self, shards, settings, self.random.child("multipart"), objects)
-        probes = ProbeClient(self, shards, settings.part_min, self.random.child("probes"))
+        probes = ProbeClient(self, shards, self._servers, settings.part_min, self.random.child("probes"))
         return {**values.handlers, **objects.handlers, **multipart.handlers, **probes.handlers}

@@ -5,7 +5,7 @@ leaves a choice. Each probe uses keys that nothing else uses, and puts its objec
 history does not record probes.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from models.veristore.clients.bodies import md5_of
@@ -23,9 +23,10 @@ NO_UPLOAD, CONFLICT, PRECONDITION = "NoSuchUpload", "ConditionalRequestConflict"
 class ProbeClient:
     """Runs one randomly chosen probe for each step, and abandons it if the store is unavailable."""
 
-    def __init__(self, actor: Actor, shards: Shards, part_min: int, random: Stream) -> None:
+    def __init__(self, actor: Actor, shards: Shards, stores: Sequence[str], part_min: int, random: Stream) -> None:
         self._actor = actor
         self._shards = shards
+        self._store_of_bucket = dict(zip(shards.buckets, stores, strict=True))
         self._part_min = part_min
         self._random = random
         self.handlers: Mapping[str, VerbHandler] = {"probe": self._probe}
@@ -33,7 +34,8 @@ class ProbeClient:
     async def _probe(self, step: Step, deadline: int) -> None:
         bucket = self._shards.bucket_of(step.key)
         key = f"x{self._actor.name}.{self._random.word():x}."
-        probe = Probe(self._actor, self._shards.connection_for_bucket(bucket), f"probes-{bucket}", key, deadline)
+        connection, store = self._shards.connection_for_bucket(bucket), self._store_of_bucket[bucket]
+        probe = Probe(self._actor, connection, store, f"probes-{bucket}", key, deadline)
         probes = self._batches, self._bad_chunks, self._conditions, self._parts, self._closed_parts, self._folders
         with suppress(Refused, Timeout):
             await self._random.choice(probes)(probe)

@@ -79,7 +79,18 @@ class StandbySame(Invariant):
         # node -> sequence number -> (the hashes of the batch's changes, the event that reported the batch)
         self._batches: dict[str, dict[int, tuple[bytes, Emitted]]] = {primary: {}, standby: {}}
         self._diverged: Emitted | None = None
-        self._has_discarded = False
+        self._durable_seq = 0  # the highest that the primary has ever held
+        self._has_lost_batch = False
+
+    @sees(Durable, Recovered)
+    def on_durable(self, emitted: Emitted[Durable | Recovered]) -> None:
+        """Notice a recovery that lacks durable batches, such as the one after a wipe."""
+        if emitted.node != self._primary:
+            return
+        event = emitted.event
+        if isinstance(event, Recovered):
+            self._has_lost_batch |= event.last < self._durable_seq
+        self._durable_seq = max(self._durable_seq, event.last if isinstance(event, Recovered) else event.seq)
 
     @sees(StandbyDiverged)
     def on_diverged(self, emitted: Emitted) -> None:
@@ -91,12 +102,12 @@ class StandbySame(Invariant):
 
     @sees(RecordsDiscarded)
     def on_discard(self, discard: Emitted[RecordsDiscarded]) -> None:
-        self._has_discarded |= discard.node == self._primary
+        self._has_lost_batch |= discard.node == self._primary
         for seq in range(discard.event.first, discard.event.last + 1):
             self._batches.get(discard.node, {})[seq] = b"", discard
 
     def at_end(self, record: RunRecord) -> None:
-        may_have_lost = self._has_discarded or any(self._primary in fault.damaged for fault in record.faults)
+        may_have_lost = self._has_lost_batch or any(self._primary in fault.damaged for fault in record.faults)
         if self._diverged and not may_have_lost:
             detail = f"{node_and_time(self._diverged)} abandoned its standby, although it had lost no batch"
             self.report_violation(self._diverged, detail, variant="abandoned")
