@@ -134,6 +134,14 @@ class CommandAnswered(Event):
     accepted: bool
 
 
+class StartRefused(Event):
+    """The store refused a client's first request to start the workflow `kind` under this run id."""
+
+    run: str
+    kind: str
+    input: bytes
+
+
 class ResultReceived(Event):
     """A client received the result of a workflow that has ended."""
 

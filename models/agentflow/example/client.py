@@ -5,7 +5,7 @@ For each run it records two operations: `start`, and `end` with the final status
 
 from itertools import count
 
-from models.agentflow.events import CommandAnswered, ResultReceived
+from models.agentflow.events import CommandAnswered, ResultReceived, StartRefused
 from models.agentflow.example.service import DECLINED_MARKER, INVALID_MARKER
 from models.agentflow.example.workflows import SIGNAL_COUNT
 from models.agentflow.messages import Cancel, Signal, Start
@@ -52,6 +52,8 @@ class FlowClient(Actor):
         with self.operation("start", key=run, arg=step.verb) as operation:
             await self._store_client.call_with_retries(start, deadline)
             operation.ok()
+        if operation.outcome == "fail":
+            self.emit(StartRefused(run, start.kind, start.input))
         if operation.outcome != "ok":
             if step.verb == "reminder":  # the only workflow that waits for signals
                 self.spawn(self._confirm_and_signal(start))

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from models.agentflow import history as h
-from models.agentflow.events import CommandAnswered, Recorded, ResultReceived
+from models.agentflow.events import CommandAnswered, Recorded, ResultReceived, StartRefused
 from models.agentflow.invariants.base import HistoryCheck
 from sim import Emitted, RunRecord
 from sim.invariants import node_and_time, sees
@@ -38,11 +38,14 @@ class RepliesMatchHistory(HistoryCheck):
         super().__init__()
         self._workflows: dict[str, Workflow] = {}
         self._scheduled_after_cancel: set[tuple[str, int]] = set()
+        self._starts: dict[str, tuple[str, bytes]] = {}  # run -> (workflow, input)
 
     def on_history(self, emitted: Emitted[Recorded]) -> None:
         run, event = emitted.event.run, emitted.event.event
         workflow = self._workflows.setdefault(run, Workflow())
-        if isinstance(event, h.Continued):
+        if isinstance(event, h.Started):
+            self._starts[run] = event.kind, event.input
+        elif isinstance(event, h.Continued):
             self._workflows[event.run] = workflow
         elif isinstance(event, h.TERMINAL):
             workflow.status = type(event).__name__.upper()
@@ -81,6 +84,14 @@ class RepliesMatchHistory(HistoryCheck):
         elif not reply.accepted and not workflow.status:
             self.report_violation(emitted, f"{prefix}, but the workflow is still open", variant="refused-while-open")
 
+    @sees(StartRefused)
+    def on_start_refused(self, emitted: Emitted[StartRefused]) -> None:
+        """A restarted client reuses its run ids, so the store may have a reason to refuse even a first request."""
+        run, request = emitted.event.run, (emitted.event.kind, emitted.event.input)
+        if self._starts.get(run, request) == request:
+            sentence = f"the store refused a valid request for the start of {run} ({node_and_time(emitted)})"
+            self.report_violation(emitted, sentence, variant="refused-start")
+
     @sees(ResultReceived)
     def on_result(self, emitted: Emitted[ResultReceived]) -> None:
         run, result = emitted.event.run, emitted.event.result
@@ -90,7 +101,7 @@ class RepliesMatchHistory(HistoryCheck):
 
     def at_end(self, record: RunRecord) -> None:
         for op in record.history:
-            if op.outcome == "fail" and op.arg != "other":
+            if op.outcome == "fail" and (op.f != "start" or op.arg == "again"):
                 sentence = f"the store refused {op.client}'s valid request for the {op.f} of {op.key}"
                 self.report_violation(op.ret_ns or record.end_ns, sentence, variant=f"refused-{op.f}")
             if op.outcome != "ok" or op.f not in ("start", "end"):  # `f` is the operation's name
