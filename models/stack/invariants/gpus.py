@@ -183,7 +183,7 @@ class CheckpointReadable(Invariant):
 class NoStaleRouting(Invariant):
     """A router stops using an engine's old epoch soon after the engine has reserved memory for a newer one.
 
-    The limit is the router's heartbeat timeout plus one second. The router gets that time anew after each fault.
+    The limit is the router's heartbeat timeout plus one second. The router gets that time again after each fault.
     """
 
     name = "no-stale-routing"
