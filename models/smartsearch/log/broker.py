@@ -83,7 +83,11 @@ class Broker(Server):
         self._maintenance_timer.reset(settings.replica_lag // 2)
         self._checkpoint_timer.reset(settings.broker_session)
         while True:
-            if not await self._heartbeat():
+            try:
+                await self._heartbeat()
+            except Timeout:
+                continue  # the timeout took one interval, so the next heartbeat is due
+            except Refused:
                 await self._register(logs_intact=True)  # the controller has lost the registration
             await self.sleep(settings.broker_heartbeat)
 
@@ -103,19 +107,13 @@ class Broker(Server):
         """
         return self.disk.load(DiskMarker) is not None and self.settings.flush == "each"
 
-    async def _heartbeat(self) -> bool:
-        """Send one heartbeat. Return False if the controller rejects the broker epoch."""
+    async def _heartbeat(self) -> None:
+        """Send one heartbeat. Raise Refused if the controller rejects the broker epoch."""
         request = m.BrokerHeartbeat(self.name, self.broker_epoch, self._metadata_version)
-        try:
-            # Time out after one heartbeat interval. With a long wait, a single lost heartbeat could expire the session.
-            reply = await self.call(self.layout.controller, request, timeout=self.settings.broker_heartbeat)
-        except Refused:
-            return False
-        except Timeout:
-            return True
+        # Time out after one heartbeat interval. With a long wait, a single lost heartbeat could expire the session.
+        reply = await self.call(self.layout.controller, request, timeout=self.settings.broker_heartbeat)
         if reply.metadata is not None:
             self._apply_metadata(reply.metadata)
-        return True
 
     @on(m.Metadata)
     def metadata(self, _: str, message: m.Metadata) -> None:

@@ -48,9 +48,11 @@ class GroupMember:
     async def heartbeat(self) -> None:
         """Send heartbeats until the generation ends or the consumer has not polled for `poll_interval` ns."""
         generation, settings = self.generation, self._settings
-        last_reply = self._actor.monotonic()
+        last_reply = last_sent = self._actor.monotonic()
         while self._actor.monotonic() - last_reply <= settings.group_session:
-            await self._actor.sleep(settings.group_heartbeat)
+            # Count the interval from the last send. Otherwise one lost heartbeat would cost two intervals.
+            await self._actor.sleep(max(0, last_sent + settings.group_heartbeat - self._actor.monotonic()))
+            last_sent = self._actor.monotonic()
             if self.draining or self._actor.monotonic() - self.last_poll > settings.poll_interval:
                 await self.leave()
                 return

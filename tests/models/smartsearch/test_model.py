@@ -16,7 +16,7 @@ from tests.campaign import size
 
 ROOT = Path(__file__).parents[3]
 SCENARIOS = ROOT / "scenarios/smartsearch"
-GOLDEN = "4ecf0c0c147ac7fcf18ce90b5120dc78"
+GOLDEN = "4468f605d48e9b78ee015d6b8671e170"
 
 
 @pytest.mark.parametrize(
