@@ -218,7 +218,9 @@ class Preloader:
         span = self.windows[function].span or 0
         definition = self._functions[function]
         if plan.keep_ns:  # the model was kept loaded after its request, so it stays in that container
-            kept = self._controller.worker_table.model_locations(function)
+            # Another worker can hold the model only for an older preload.
+            locations = self._controller.worker_table.model_locations(function)
+            kept = [location for location in locations if preload.worker in ("", location[0])]
             placement = Placement(*kept[0]) if kept else None
         else:
             placement = self._planner.choose(definition, self._expected_saving, self._probability_of(function), span)

@@ -57,3 +57,8 @@ def test_a_fault_may_fire_while_a_worker_is_paused_before_its_start(fault: str) 
     )
     result = ran("wiped-controller", *BUSY, "systems.serverless.nodes=2", faults)
     assert result.failed == ()
+
+
+def test_a_dropped_preload_is_not_revived_on_a_worker_that_holds_an_older_copy() -> None:
+    """In this seed n3 misses an Unload, and the next request outlasts its keep-alive time on n2."""
+    assert run(load(SCENARIOS / "lull-swarm.yaml"), 200096).failed == ()
