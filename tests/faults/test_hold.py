@@ -89,7 +89,7 @@ def test_an_awaited_event_is_written_as_it_was_read(value: object) -> None:
     "value", [7, "", {"event": "E"}, {"event": "E", "nod": "n1"}, {"event": "E", "node": "random:1"}]
 )
 def test_what_is_no_event_is_refused(value: object) -> None:
-    with pytest.raises(ValueError, match=r"expected an event|other nodes each time"):
+    with pytest.raises(ValueError, match=r"expected an event|different nodes each time"):
         make_fault("hold", {"until": value})
 
 
