@@ -22,6 +22,6 @@ def test_raft_repairs_an_unknown_entry_that_follows_a_hole_without_a_mark() -> N
 
 
 def test_a_deposed_broker_may_acknowledge_after_its_successor_has_lost_its_disk() -> None:
-    events = events_of_passing_run("smartsearch/log-only-page-cache-swarm", 20088)
-    elected, acknowledged = events.index(("n2", "BecameLeader", 0, 3)), events.index(("n3", "Acked", 0, 7))
+    events = events_of_passing_run("smartsearch/log-only-page-cache-swarm", 20215)
+    elected, acknowledged = events.index(("n2", "BecameLeader", 0, 2)), events.index(("n1", "Acked", 0, 18))
     assert ("n2", "Recovered", 0, 0) in events[elected:acknowledged]
