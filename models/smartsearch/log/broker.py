@@ -154,7 +154,7 @@ class Broker(Server):
     def _propose_isr(self, replica: Replica, isr: tuple[str, ...]) -> None:
         state, in_sync = replica.state, replica.in_sync
         if state is not None and in_sync is not None and in_sync.proposed_isr is None:
-            in_sync.proposed_isr = isr
+            in_sync.propose(isr)
             self.emit(IsrProposed(replica.partition, state.version, isr), at_once=True)
             replica.advance_high_watermark()
             self.spawn(self._alter_isr(replica, state, in_sync, isr))
@@ -163,9 +163,7 @@ class Broker(Server):
         self, replica: Replica, state: m.PartitionState, in_sync: InSyncReplicas, isr: tuple[str, ...]
     ) -> None:
         """Send AlterIsr until the controller replies or the proposal is obsolete."""
-        broker_epochs = {name: follower.broker_epoch for name, follower in in_sync.followers.items()} | {
-            self.name: self.broker_epoch
-        }
+        broker_epochs = in_sync.proposed_broker_epochs | {self.name: self.broker_epoch}
         members = tuple(m.BrokerAndEpoch(name, broker_epochs[name]) for name in isr)
         request = m.AlterIsr(replica.partition, state.epoch, state.version, members)
 

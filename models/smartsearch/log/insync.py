@@ -41,7 +41,16 @@ class InSyncReplicas:
         self._min_isr = min_isr
         self.committed_isr = isr
         self.proposed_isr: tuple[str, ...] | None = None
+        self.proposed_broker_epochs: dict[str, int] = {}
         self.followers = {name: Follower(last_caught_up_at=now) for name in replicas if name != leader}
+
+    def propose(self, isr: tuple[str, ...]) -> None:
+        """Record a proposal, with the broker epochs of the fetches that justify it (KIP-903).
+
+        A later fetch may come from a follower that has restarted and lost its log. Its epoch must not replace these.
+        """
+        self.proposed_isr = isr
+        self.proposed_broker_epochs = {name: follower.broker_epoch for name, follower in self.followers.items()}
 
     def maximal_isr(self) -> tuple[str, ...]:
         """Return the union of the stored and the proposed ISR."""
