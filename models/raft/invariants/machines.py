@@ -3,8 +3,9 @@
 A `chain` is a running hash of a log up to an entry. Section and figure numbers refer to the Raft paper.
 """
 
-from models.raft.events import Applied, Recovered, SnapshotInstalled, StateDigest, StorageSampled
+from models.raft.events import Applied, CopyLost, Recovered, SnapshotInstalled, StateDigest, StorageSampled
 from models.raft.invariants.base import short_hash
+from models.raft.repair import SNAPSHOT_INDEX
 from sim import Emitted
 from sim.invariants import Invariant, node_and_time, sees
 
@@ -23,6 +24,12 @@ class StateMachineSafety(Invariant):
     @sees(Recovered)
     def on_start(self, start: Emitted[Recovered]) -> None:
         self._advance(start, start.event.snapshot_index)
+
+    @sees(CopyLost)
+    def on_loss(self, loss: Emitted[CopyLost]) -> None:
+        """A server that starts with a corrupt snapshot has applied nothing, so an older snapshot can replace it."""
+        if loss.event.index == SNAPSHOT_INDEX:
+            self._advance(loss, 0)
 
     @sees(SnapshotInstalled)
     def on_snapshot(self, snapshot: Emitted[SnapshotInstalled]) -> None:

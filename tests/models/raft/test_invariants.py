@@ -73,6 +73,7 @@ def recovered(term: int, voted: str | None, *chains: bytes) -> Recovered:
 
 
 COPIED = [*added("n1", 1, 2), *added("n2", 1, 2)]
+RESTARTED_AT_2 = ("n1", Recovered(1, None, 1, 3, C, A + B + C, ((1, 1),), snapshot_index=2))
 
 CASES: dict[str, tuple[Callable[[], Check], Story, tuple[str, Event]]] = {
     "two leaders at different times": (
@@ -164,6 +165,22 @@ CASES: dict[str, tuple[Callable[[], Check], Story, tuple[str, Event]]] = {
     "an index that was skipped": (
         StateMachineSafety,
         [("n1", Applied(1, 1, 1, A, 0, 0, True))],
+        ("n1", Applied(1, 3, 1, C, 0, 0, True)),
+    ),
+    "an older snapshot, which may replace only a corrupt one": (
+        StateMachineSafety,
+        [
+            RESTARTED_AT_2,
+            ("n1", CopyLost(1, 0, 0)),
+            ("n1", SnapshotInstalled(1, 1, 1, A)),
+            ("n1", Applied(1, 2, 1, B, 0, 0, True)),
+            RESTARTED_AT_2,
+        ],
+        ("n1", SnapshotInstalled(1, 1, 1, A)),
+    ),
+    "an entry applied on top of a corrupt snapshot": (
+        StateMachineSafety,
+        [RESTARTED_AT_2, ("n1", Applied(1, 3, 1, C, 0, 0, True)), RESTARTED_AT_2, ("n1", CopyLost(1, 0, 0))],
         ("n1", Applied(1, 3, 1, C, 0, 0, True)),
     ),
     "a commit that changed": (
