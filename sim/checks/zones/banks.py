@@ -93,6 +93,7 @@ class BankSearch:
         for i in self._refused:
             self._effects[i] = 0
         self._initial = None if balances is None else accounts.pack(balances)
+        self._sign_bits = 0 if overdraft else accounts.sign_bits()
         self._sums_left = _SUMS_PER_OP * (len(part) + 100)
 
     @property
@@ -156,6 +157,8 @@ class BankSearch:
                 targets.append(effects[read])
                 deadline = ret[read] if ret[read] < deadline else deadline
                 next_read += 1
+            if not reads:
+                return
             while transfer_calls[next_transfer] < deadline and len(transfers) < _WINDOW_MAX:
                 insort(transfers, self._transfers[next_transfer], key=ret_of)
                 next_transfer += 1
@@ -164,14 +167,18 @@ class BankSearch:
             if self._refused and (refusals := self._legal_refusals(transfers, next_transfer, packed)):
                 order += refusals
                 transfers = [i for i in transfers if i not in refusals]
-            chosen = []
-            if packed in targets:
-                index = targets.index(packed)
-            elif match := find_first_sum(packed, map(effect_of, transfers[:_GREEDY_MAX]), targets):
+            chosen, start = [], packed
+            while transfers and ret[transfers[0]] < call[reads[0]]:  # this transfer precedes all remaining reads
+                start += effects[transfers[0]]
+                chosen.append(transfers.pop(0))
+            if start in targets:
+                index = targets.index(start)
+            elif match := find_first_sum(start, map(effect_of, transfers[:_GREEDY_MAX]), targets):
                 subset, index = match
-                chosen = sorted(map(transfers.pop, _bits_descending(subset)))
+                chosen += map(transfers.pop, _bits_descending(subset))
             else:
                 return
+            chosen.sort()
             read = reads.pop(index)
             latest = call[chosen[-1] if chosen and chosen[-1] > read else read]
             if transfer_calls[next_transfer] < latest or (transfers and ret[transfers[0]] < latest):
@@ -321,14 +328,12 @@ class BankSearch:
 
     def _legal_order(self, transfers: list[int], packed: int) -> list[int] | None:
         """Find an order in which the refused transfers lack funds and all others have them, or return None."""
-        if self._refused and not self._refused.isdisjoint(transfers):
-            return self._search_legal_order(transfers, packed)
-        start, accounts = packed, self._accounts
-        for transfer in () if self._overdraft else transfers:
-            source, _, amount = self._args[transfer]
-            if packed >> accounts[source] & accounts.mask < amount:
-                return self._search_legal_order(transfers, start)
-            packed += self._effects[transfer]
+        after, effects = packed, self._effects
+        for transfer in transfers:
+            after += effects[transfer]
+            # If a transfer has no effect, such as a refused one, the balances after it do not show whether it is legal.
+            if after & self._sign_bits or not effects[transfer]:
+                return self._search_legal_order(transfers, packed)
         return transfers
 
     def _search_legal_order(self, transfers: list[int], packed: int) -> list[int] | None:

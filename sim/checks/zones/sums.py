@@ -30,6 +30,10 @@ class AccountOffsets(dict[object, int]):
             packed += balance << self[account]
         return packed
 
+    def sign_bits(self) -> int:
+        """Return a mask that overlaps packed balances if and only if a known account is in debt."""
+        return sum(1 << offset + self._width - 1 for offset in self.values())
+
     def unpack(self, packed: int) -> dict[object, int]:
         balances = {}
         for name in self:
