@@ -4,8 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass
 from functools import cache
-from itertools import chain, takewhile
-from operator import itemgetter
+from itertools import takewhile
 from typing import Any
 
 from sim.checks.columns import OK
@@ -170,9 +169,9 @@ class Bank(Spec):
             return None
         known = () if self._balances is not None else (reads[0],)
         total = self._total(part.op(i) for i in known)
-        debts = self._allows_debts(arg for verb, arg in zip(part.verb, part.arg, strict=True) if verb == "transfer")
-        if _all_add_up([part.result[i] for i in reads], total, debts=debts):
+        if _all_add_up(map(part.result.__getitem__, reads), total, debts=False):
             return None
+        debts = self._allows_debts(arg for verb, arg in zip(part.verb, part.arg, strict=True) if verb == "transfer")
         for i in reads:
             if self._is_wrong(part.result[i], total, debts=debts):
                 return PartResult(
@@ -219,12 +218,17 @@ class Bank(Spec):
         return not _all_add_up([observed], total, debts=debts)
 
 
-def _all_add_up(reads: Sequence[Any], total: int, *, debts: bool) -> bool:
+def _all_add_up(reads: Iterable[Any], total: int, *, debts: bool) -> bool:
     """Return whether every read shows `total` and, unless `debts` are allowed, no negative balance."""
-    balance_in = itemgetter(1)
-    if any(sum(map(balance_in, pairs)) != total for pairs in reads):
-        return False
-    return debts or min(map(balance_in, chain.from_iterable(reads)), default=0) >= 0
+    for pairs in reads:
+        shown = 0
+        for _, balance in pairs:
+            if balance < 0 and not debts:
+                return False
+            shown += balance
+        if shown != total:
+            return False
+    return True
 
 
 def with_integer_accounts(history: History) -> History:

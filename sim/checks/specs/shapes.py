@@ -3,11 +3,15 @@
 The shape of a value is its structure and its types, without the actual numbers and strings.
 """
 
+from collections.abc import Iterator
+from itertools import chain
+from typing import TypeGuard
+
 import numpy as np
 
 from sim.checks.history import History
 from sim.checks.specs import Spec
-from sim.checks.values import SELF_KEYED_TYPES  # the types str, int, bytes and NoneType
+from sim.checks.values import SELF_KEYED_TYPES, InternTable  # SELF_KEYED_TYPES: str, int, bytes and NoneType
 
 _EXACT_MAX = 4
 """Up to this length, a tuple's shape lists the member shapes in order. A longer tuple has only the set of them."""
@@ -26,11 +30,7 @@ def validates_by_shape(spec: Spec) -> bool:
 def representative_rows(history: History) -> list[int]:
     """Return the first row for each combination of verb, outcome, argument shape and result shape."""
     columns, shapes = history.columns, dict[object, int]()
-    shape_of = _shape if history.values.needs_typed_comparison else _RowShapes().of_table
-    codes = [
-        shapes.setdefault(type(value) if type(value) in SELF_KEYED_TYPES else shape_of(value), len(shapes))
-        for value in history.values
-    ]
+    codes = [shapes.setdefault(shape, len(shapes)) for shape in _shapes(history.values)]
     shape = np.array([*codes, -1], dtype=np.int64)
     # Combine outcome, verb (`f`) and both shapes into one number for each operation.
     kind = np.frombuffer(columns.outcome, dtype=np.int8).astype(np.int64)
@@ -44,18 +44,20 @@ def representative_rows(history: History) -> list[int]:
     return sorted(first.tolist())
 
 
-class _RowShapes(dict[object, object]):
-    """Caches the shapes of rows, such as a bank's (account, balance). Tuples must hold no bool and no float."""
+def _shapes(values: InternTable) -> Iterator[object]:
+    """Yield the shape of each value. Most rows of tables repeat, such as a bank's (account, balance)."""
+    tables = [] if values.needs_typed_comparison else list(filter(_is_table, values))
+    row_shapes = frozenset(map(_shape, set(chain.from_iterable(tables))))
+    table_shape = (tuple, row_shapes) if len(row_shapes) == 1 else None
+    for value in values:
+        if type(value) in SELF_KEYED_TYPES:
+            yield type(value)
+        else:
+            yield table_shape if table_shape and _is_table(value) else _shape(value)
 
-    def __missing__(self, row: object) -> object:
-        shape = self[row] = _shape(row)
-        return shape
 
-    def of_table(self, value: object) -> object:
-        """Like `_shape`, but faster for a tuple of rows."""
-        if type(value) is tuple and len(value) > _EXACT_MAX and type(value[0]) is tuple:
-            return (tuple, frozenset(map(self.__getitem__, value)))
-        return _shape(value)
+def _is_table(value: object) -> TypeGuard[tuple[object, ...]]:
+    return type(value) is tuple and len(value) > _EXACT_MAX and type(value[0]) is tuple
 
 
 def _shape(value: object) -> object:
