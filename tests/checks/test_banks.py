@@ -6,6 +6,7 @@ from benchmarks.checkers import bank_history
 from sim.checks.history import NEVER_RETURNED, History
 from sim.checks.linearizability.portfolio import decide
 from sim.checks.specs import Bank
+from sim.checks.specs.shapes import representative_rows
 from sim.checks.zones.sums import all_sums, find_first_sum
 from tests.checks.histories import op
 from tests.checks.test_specs import run
@@ -95,3 +96,42 @@ def test_the_first_sum_is_the_lowest_subset_that_reaches_a_target() -> None:
         targets = [target, -target]
         expected = next(((mask, targets.index(total)) for mask, total in enumerate(sums) if total in targets), None)
         assert find_first_sum(0, changes, targets) == expected
+
+
+@pytest.mark.parametrize(
+    ("balances", "transfer", "status"),
+    [
+        ({"a": 2, "b": 0}, ("a", "a", 2), "pass"),
+        ({"a": 1, "b": 0}, ("a", "a", 2), "fail"),
+        ({"a": 2, "b": -5}, ("a", "b", 2), "pass"),
+        ({"a": 0, "b": 1}, ("a", "b", -2), "pass"),
+    ],
+)
+def test_only_the_source_must_cover_a_transfer(
+    balances: dict[object, int], transfer: tuple[str, str, int], status: str
+) -> None:
+    source, target, amount = transfer
+    after = dict(balances)
+    after[source] -= amount
+    after[target] += amount
+    history = History(run(("transfer", transfer, None), ("read", None, tuple(after.items()))))
+    decision = decide(history, Bank(balances))
+    assert (decision.status, decision.algorithm == "zones") == (status, status == "pass")
+
+
+def test_a_transfer_waits_for_the_concurrent_one_that_funds_it() -> None:
+    """Only the last account goes into debt in call order, which makes the packed integer negative."""
+    ops = [
+        op(0, "read", None, (("a", 3), ("b", 0)), 0, 1),
+        op(1, "transfer", ("b", "a", 1), None, 2, 5),
+        op(2, "transfer", ("a", "b", 3), None, 3, 4),
+        op(3, "read", None, (("a", 1), ("b", 2)), 6, 7),
+    ]
+    assert list(decide(History(ops), Bank(), algorithm="zones").witnesses[0][1]) == [0, 2, 1, 3]
+
+
+@pytest.mark.parametrize("odd", [("e", "1"), ("e", True), ("e", 1, 1), "e"])
+def test_a_read_with_one_malformed_pair_is_chosen_for_validation(odd: object) -> None:
+    usual = tuple((account, 1) for account in "abcde")
+    results = [usual, usual[::-1], (*usual[:-1], odd), usual]
+    assert representative_rows(History(run(*[("read", None, result) for result in results]))) == [0, 2]

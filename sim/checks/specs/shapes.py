@@ -46,14 +46,18 @@ def representative_rows(history: History) -> list[int]:
 
 def _shapes(values: InternTable) -> Iterator[object]:
     """Yield the shape of each value. Most rows of tables repeat, such as a bank's (account, balance)."""
-    tables = [] if values.needs_typed_comparison else list(filter(_is_table, values))
-    row_shapes = frozenset(map(_shape, set(chain.from_iterable(tables))))
-    table_shape = (tuple, row_shapes) if len(row_shapes) == 1 else None
+    if values.needs_typed_comparison:  # a set of rows would confuse 1, True and 1.0
+        yield from map(_shape, values)
+        return
+    row_shapes = {row: _shape(row) for row in set(chain.from_iterable(filter(_is_table, values)))}
+    all_shapes = frozenset(row_shapes.values())
     for value in values:
         if type(value) in SELF_KEYED_TYPES:
             yield type(value)
+        elif _is_table(value):
+            yield tuple, all_shapes if len(all_shapes) == 1 else frozenset(map(row_shapes.__getitem__, value))
         else:
-            yield table_shape if table_shape and _is_table(value) else _shape(value)
+            yield _shape(value)
 
 
 def _is_table(value: object) -> TypeGuard[tuple[object, ...]]:

@@ -157,8 +157,6 @@ class BankSearch:
                 targets.append(effects[read])
                 deadline = ret[read] if ret[read] < deadline else deadline
                 next_read += 1
-            if not reads:
-                return
             while transfer_calls[next_transfer] < deadline and len(transfers) < _WINDOW_MAX:
                 insort(transfers, self._transfers[next_transfer], key=ret_of)
                 next_transfer += 1
@@ -168,7 +166,7 @@ class BankSearch:
                 order += refusals
                 transfers = [i for i in transfers if i not in refusals]
             chosen, start = [], packed
-            while transfers and ret[transfers[0]] < call[reads[0]]:  # this transfer precedes all remaining reads
+            while transfers and reads and ret[transfers[0]] < call[reads[0]]:  # it precedes all remaining reads
                 start += effects[transfers[0]]
                 chosen.append(transfers.pop(0))
             if start in targets:
@@ -183,10 +181,9 @@ class BankSearch:
             latest = call[chosen[-1] if chosen and chosen[-1] > read else read]
             if transfer_calls[next_transfer] < latest or (transfers and ret[transfers[0]] < latest):
                 return
-            if chosen:
-                if (legal := self._legal_order(chosen, packed)) is None:
-                    return
-                order += legal
+            if (legal := chosen and self._legal_order(chosen, packed)) is None:
+                return
+            order += legal
             order.append(read)
             packed = targets.pop(index)
             if ret[read] == deadline:
@@ -323,7 +320,7 @@ class BankSearch:
 
     def _is_legal(self, transfer: int, packed: int) -> bool:
         source, _, amount = self._args[transfer]
-        covered = self._overdraft or packed >> self._accounts[source] & self._accounts.mask >= amount
+        covered = self._overdraft or self._accounts.balance(packed, source) >= amount
         return covered is not (transfer in self._refused)
 
     def _legal_order(self, transfers: list[int], packed: int) -> list[int] | None:

@@ -34,13 +34,13 @@ class AccountOffsets(dict[object, int]):
         """Return a mask that overlaps packed balances if and only if a known account is in debt."""
         return sum(1 << offset + self._width - 1 for offset in self.values())
 
+    def balance(self, packed: int, account: object) -> int:
+        offset = self[account]
+        bits = (packed + (1 << offset >> 1)) >> offset & self.mask  # rounding returns what a lower debt has borrowed
+        return bits - (self.mask + 1 if bits > self.mask >> 1 else 0)
+
     def unpack(self, packed: int) -> dict[object, int]:
-        balances = {}
-        for name in self:
-            bits = packed & self.mask
-            balances[name] = bits - (self.mask + 1 if bits > self.mask >> 1 else 0)
-            packed = (packed - balances[name]) >> self._width
-        return balances
+        return {account: self.balance(packed, account) for account in self}
 
 
 def find_sums(changes: Sequence[int], targets: Sequence[int]) -> Iterator[tuple[int, int]]:
