@@ -91,6 +91,17 @@ class InternTable:
             codes.append(code)
         return codes
 
+    def merge(self, other: "InternTable") -> "list[int]":
+        """Add the values of another table, and return their codes in this one."""
+        intern, known, codes = self._codes.setdefault, self._values, []
+        for key, value in zip(other._codes, other._values, strict=True):
+            code = intern(key, len(known))
+            if code == len(known):
+                known.append(value)
+            codes.append(code)
+        self.needs_typed_comparison |= other.needs_typed_comparison
+        return codes
+
     def members(self, value: object) -> frozenset[Hashable]:
         """Return the `strict_key_set` of a collection in this table. Any other value counts as empty."""
         if type(value) is tuple and not self.needs_typed_comparison:

@@ -6,12 +6,15 @@ A `Spec` is the sequential specification of a data type.
 import argparse
 import importlib
 import json
+import os
 import re
 import sys
 from collections.abc import Iterable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from difflib import get_close_matches
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from sim import status
 from sim.checks.budget import Budget
@@ -29,7 +32,7 @@ from sim.checks.transactions.levels import WEAKER
 from sim.checks.transactions.transaction import LISTS, REGISTERS, transactions_of
 from sim.checks.verdict import Verdict
 from sim.commands import output
-from sim.commands.common import EXIT_STATUS_BY_VERDICT, output_options
+from sim.commands.common import EXIT_STATUS_BY_VERDICT, output_options, parse_jobs
 from sim.commands.output import print_json
 from sim.commands.usage import UsageError
 from sim.run_files import RUN_FILE, belongs_to_another_run
@@ -38,6 +41,9 @@ from sim.world.garbage import infrequent_gc
 from sim.world.quantities import DURATION
 from sim.world.units import SECOND
 
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
+
 TRANSACTION_SPECS = (LISTS, REGISTERS)
 """These values of ``--spec`` select the transaction checker instead of the linearizability checker."""
 
@@ -45,6 +51,9 @@ _DEFAULT_BUDGET = 500_000
 _BUDGET_PER_OP = 5
 """The budget is the number of states that the checker may search. A large history gets this many per operation."""
 _UNBOUNDED = 10**12
+_BYTES_PER_JOB = 1 << 25
+"""One more process helps to read a file for each this many bytes. It takes half a second to start."""
+_JOBS_DEFAULT_MAX = 4
 
 
 def options(parser: argparse.ArgumentParser) -> None:
@@ -59,6 +68,12 @@ def options(parser: argparse.ArgumentParser) -> None:
         f"(default: {_DEFAULT_BUDGET:,}, or {_BUDGET_PER_OP} for each operation)",
     )
     parser.add_argument("--memory", type=int, metavar="MB", help="stop when the process has grown by this much")
+    parser.add_argument(
+        "--jobs",
+        type=parse_jobs,
+        metavar="N",
+        help=f"number of processes that read a large file (default: one per CPU, at most {_JOBS_DEFAULT_MAX})",
+    )
     parser.add_argument("--algorithm", choices=("auto", "zones", "search", "frontier"), default="auto")
     parser.add_argument("--explain", action="store_true", help="show the reasons, the operations and the faults")
     parser.add_argument("--all", action="store_true", help="continue after the first object that fails")
@@ -179,13 +194,15 @@ def _budget(arguments: argparse.Namespace, operations: int = 0) -> Budget:
 
 def _read(file: str, spec: Spec | None, arguments: argparse.Namespace) -> Imported:
     try:
-        imported = read_history(
-            Path(file),
-            arguments.format,
-            independent=arguments.independent,
-            failed_cas=arguments.failed_cas,
-            known_verbs=None if spec is None else spec.verbs or None,
-        )
+        with _workers_for(file, arguments.jobs) as executor:
+            imported = read_history(
+                Path(file),
+                arguments.format,
+                independent=arguments.independent,
+                failed_cas=arguments.failed_cas,
+                known_verbs=None if spec is None else spec.verbs or None,
+                executor=executor,
+            )
     except FormatError as error:
         raise UsageError(f"{file}: {error}", with_program_name=False) from None
     if spec is not None:
@@ -194,6 +211,18 @@ def _read(file: str, spec: Spec | None, arguments: argparse.Namespace) -> Import
         message = f"this history is not that of the run in {RUN_FILE} beside it"
         imported = replace(imported, notes=(message, *imported.notes))
     return imported
+
+
+def _workers_for(file: str, jobs: int | None) -> "AbstractContextManager[Executor | None]":
+    """Provide the processes that help this one to read a large file."""
+    useful = os.path.getsize(file) // _BYTES_PER_JOB if os.path.isfile(file) else 0
+    if not useful:
+        return nullcontext()
+    from sim.explore.workers.pool import PROCESSES_MAX, cores
+    from sim.explore.workers.processes import optional_workers
+
+    jobs = jobs or min(cores(), _JOBS_DEFAULT_MAX)
+    return optional_workers(min(useful, jobs - 1, PROCESSES_MAX))
 
 
 def _validate_operations(file: str, imported: Imported, spec: Spec) -> None:

@@ -38,6 +38,12 @@ def parse_seed(text: str) -> int:
     return seed
 
 
+def parse_jobs(text: str) -> int:
+    if not text.isdigit() or not 1 <= int(text) <= 10_000:
+        raise argparse.ArgumentTypeError(f"expected a number from 1 to 10,000, found {text!r}")
+    return int(text)
+
+
 def parse_seconds(text: str) -> float:
     """Parse a duration such as `90s`, `10m` or `10min`."""
     return DURATION.parse(text) / SECOND

@@ -4,6 +4,7 @@ import argparse
 from collections.abc import Callable
 from typing import TypeVar
 
+from sim.commands.common import parse_jobs
 from sim.commands.usage import UsageError
 from sim.explore.sweeps.results import ResultsError
 from sim.explore.sweeps.sweep import WorkerLoadError
@@ -14,16 +15,10 @@ T = TypeVar("T")
 
 
 def worker_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--jobs", type=_positive, metavar="N", help="number of processes (default: one per CPU)")
+    parser.add_argument("--jobs", type=parse_jobs, metavar="N", help="number of processes (default: one per CPU)")
     parser.add_argument(
         "--executor", metavar="E", help="serial, process[:N], dask:tcp://host:8786, or pkg.mod:factory (an Executor)"
     )
-
-
-def _positive(text: str) -> int:
-    if not text.isdigit() or not 1 <= int(text) <= 10_000:
-        raise argparse.ArgumentTypeError(f"expected a number from 1 to 10,000, found {text!r}")
-    return int(text)
 
 
 def executor_of(arguments: argparse.Namespace) -> str:

@@ -4,8 +4,9 @@ This reader handles only the common cases, with the same result as the general r
 anything else, including every error, it raises NeedsSlowPath. Columns hold codes: indices into tables of values.
 """
 
-from array import array
+from concurrent.futures import Executor
 from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -16,11 +17,12 @@ from sim.checks.columns import UNKNOWN, Columns
 from sim.checks.formats.blocks import NeedsSlowPath
 from sim.checks.formats.edn_columns import read_edn_columns
 from sim.checks.formats.entries import default_client_name
-from sim.checks.formats.event_columns import INFO, INVOKE, MISSING, OK, EventColumns, Ints
+from sim.checks.formats.event_columns import INFO, INVOKE, MISSING, OK, EventColumns, Ints, as_bytes
 from sim.checks.formats.independent import detect_keyed_values, with_keys_extracted
 from sim.checks.formats.json_columns import read_json_columns
 from sim.checks.formats.notes import Annotation, InterpretationCounts, annotation_text
 from sim.checks.formats.results import QUERY_VERBS, cas_succeeded, is_normal_transaction, is_tuple_of, transfer_argument
+from sim.checks.formats.segments import read_segments
 from sim.checks.history import NEVER_RETURNED, History
 from sim.checks.values import InternTable
 
@@ -45,12 +47,13 @@ class _Pairs:
 
 
 def read_in_bulk(
-    text: str, format_name: str, rules: "ReadOptions"
+    text: str | Path, format_name: str, rules: "ReadOptions", executor: Executor | None = None
 ) -> tuple[History, tuple[Annotation, ...], InterpretationCounts]:
     """Return the history, the events of the nemesis (Jepsen's fault injector), and counts to show to the user."""
     if format_name not in PARSERS:
         raise NeedsSlowPath
-    events = PARSERS[format_name](text)
+    parse = PARSERS[format_name]
+    events = parse(text) if isinstance(text, str) else read_segments(text, parse, executor)
     _check_verbs(events, rules)
     pairs = _pair(events)
     _check_consistency(events, pairs)
@@ -135,7 +138,7 @@ def _history(events: EventColumns, pairs: _Pairs, rules: "ReadOptions", counts: 
         ("ret_ns", "q", np.where(known, (time if timed else pairs.event)[end], -1)),
         ("epoch", "i", np.zeros(len(call))), ("record", "q", events.column("line")[call]),
     ):  # fmt: skip
-        setattr(columns, name, array(code, column.astype(code).tobytes()))
+        getattr(columns, name).frombytes(as_bytes(column, code))
     return History.from_columns(columns, clients, events.verbs, keys, events.values)
 
 

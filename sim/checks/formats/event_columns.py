@@ -44,7 +44,7 @@ class EventColumns:
         self.verbs, self.keys, self.values, self.clients = InternTable(), InternTable(), InternTable(), InternTable()
         self.nemesis: list[NemesisEvent] = []
         self._columns = {name: array("q" if name in _INT64_COLUMNS else "i") for name in COLUMNS}
-        self._last_index = -1
+        self._first_index = self._last_index = MISSING
         self._next_line = 1
 
     def column(self, name: str) -> Ints:
@@ -60,6 +60,8 @@ class EventColumns:
         present = np.append(self._last_index, indices[indices != MISSING])
         if (present[1:] <= present[:-1]).any():
             raise NeedsSlowPath
+        if not self.has_indices and len(present) > 1:
+            self._first_index = int(present[1])
         first = self._next_line
         self._last_index, self._next_line = int(present[-1]), first + len(indices)
         return np.arange(first, self._next_line)
@@ -67,12 +69,39 @@ class EventColumns:
     def extend(self, block: Mapping[str, Ints]) -> None:
         """Append events of clients. `block` has an array for each name in COLUMNS."""
         for name, column in self._columns.items():
-            column.frombytes(block[name].astype(column.typecode, copy=False).tobytes())
+            column.frombytes(as_bytes(block[name], column.typecode))
+
+    def append(self, later: "EventColumns") -> None:
+        """Append the events of the lines that follow these in the file."""
+        if later.has_indices:
+            if later._first_index <= self._last_index:
+                raise NeedsSlowPath
+            self._first_index = self._first_index if self.has_indices else later._first_index
+            self._last_index = later._last_index
+        lines_before = self._next_line - 1
+        self._next_line += later._next_line - 1
+        self.nemesis += [event._replace(line=event.line + lines_before) for event in later.nemesis]
+        block = {name: later.column(name) for name in COLUMNS}
+        block["line"] = block["line"] + lines_before
+        for table, other, names in (
+            (self.verbs, later.verbs, ("f",)),
+            (self.keys, later.keys, ("key",)),
+            (self.values, later.values, ("value", "result")),
+            (self.clients, later.clients, ("client",)),
+        ):
+            codes = as_array([*table.merge(other), MISSING])  # the index MISSING selects the last item
+            block |= {name: codes[block[name]] for name in names}
+        self.extend(block)
 
     def add_nemesis_event(self, process: str, event: NemesisEvent) -> None:
         if not process or process.isdecimal():  # the general reader takes these for clients
             raise NeedsSlowPath
         self.nemesis.append(event)
+
+
+def as_bytes(numbers: Ints, typecode: str) -> memoryview:
+    """Return the content for an `array` with this type code. It is not a copy if the type already fits."""
+    return np.ascontiguousarray(numbers, typecode).view(np.uint8).data
 
 
 def as_array(numbers: Sequence[object]) -> Ints:

@@ -38,11 +38,13 @@ def read_json_columns(text: str) -> EventColumns:
     reader, decode = _Reader(), msgspec.json.Decoder(_Line).decode_lines
     for chunk in chunks(text):
         try:
-            lines = decode(chunk)
-            if len(lines) != chunk.count("\n") + 1:
+            data = chunk.encode()
+            lines = decode(data)
+            line_breaks = np.count_nonzero(np.frombuffer(data, np.uint8) == ord("\n"))  # faster than `count`
+            if len(lines) != line_breaks + 1:
                 raise NeedsSlowPath
             reader.add(lines)
-        except (msgspec.MsgspecError, RecursionError):
+        except (msgspec.MsgspecError, RecursionError, UnicodeEncodeError):
             raise NeedsSlowPath from None
     return reader.events
 

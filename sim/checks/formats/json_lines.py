@@ -39,7 +39,7 @@ def read(text: str) -> Iterator[FileEvent]:
         rows = chunk.count("\n") + 1
         try:
             entries = decode(chunk)
-        except (msgspec.MsgspecError, RecursionError):
+        except (msgspec.MsgspecError, RecursionError, UnicodeEncodeError):
             entries = []
         yield from _normalise_entries(entries, line) if len(entries) == rows else _rows(chunk, line)
         line, start = line + rows, start + len(chunk) + 1 if end >= 0 else len(text)
@@ -70,6 +70,8 @@ def _rows(text: str, line: int) -> Iterator[FileEvent]:
             fields = decode(row)
         except RecursionError:
             raise FormatError(f"a value nested more than {DEPTH_MAX} deep", "a history", number) from None
+        except UnicodeEncodeError as error:
+            raise FormatError(f"the lone surrogate {row[error.start]!a}", "text", number, error.start + 1) from None
         except msgspec.MsgspecError as error:
             raise _syntax_error(str(error), row, number) from None
         yield _entry(fields, number)

@@ -3,11 +3,14 @@
 `FormatError(found, expected)` reports bad input.
 """
 
+import os
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from pathlib import Path
 from types import MappingProxyType
+from typing import TYPE_CHECKING
 
 from sim.checks.formats import etcd_log, jepsen, json_lines, porcupine
 from sim.checks.formats.blocks import NeedsSlowPath
@@ -18,6 +21,9 @@ from sim.checks.formats.events import Fault, events_of
 from sim.checks.formats.notes import Annotation, FailedCas
 from sim.checks.formats.pairing import Pairing, ReadOptions
 from sim.checks.history import History
+
+if TYPE_CHECKING:
+    from concurrent.futures import Executor
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +49,8 @@ class Format:
 
 LARGE = 100_000
 """Texts of at least this many characters use the fast reader. Below that, importing numpy costs more than it saves."""
+_START = 1 << 18
+"""The format of a large file is detected from about this many characters."""
 _ALWAYS_LOST = "epochs, records, results of operations that failed"
 """An operation's epoch is how often faults started or ended before its call. Its record is its position in a trace."""
 _LOST_IN_LOGS = "names of clients, times"
@@ -99,6 +107,7 @@ def read_history(
     independent: bool = False,
     failed_cas: FailedCas = "drop",
     known_verbs: Collection[str] | None = None,
+    executor: "Executor | None" = None,
 ) -> Imported:
     """Read a history from a file or a text. Without `format`, detect it from the first line.
 
@@ -106,21 +115,24 @@ def read_history(
 
     `independent` treats each value as a [key value] pair. `failed_cas` says how to read a failed cas: ``drop`` means
     that it had no effect, and ``mismatch`` that it also found a different value. `known_verbs` lists the allowed verbs.
+    An `executor` whose workers run on this machine helps to parse a large file.
+
     Any problem with the file raises FormatError.
     """
+    rules = ReadOptions(independent, failed_cas, known_verbs)
+    path, start = _start_of_large_file(source)
+    if path and (imported := _read_fast(path, start, format, rules, executor)):
+        return imported
     text = _text(source)
     if "\r" in text and "\n" not in text:  # some spreadsheets on a Mac end lines with a bare CR
         text = text.replace("\r", "\n")
     if not text or text.isspace():
         return Imported(History(), format or "empty", guessed=format is None)
-    name = _validate_format(format) if format is not None else detect(text, tuple(FORMATS))
+    if not path and len(text) >= LARGE and (imported := _read_fast(text, text, format, rules)):
+        return imported
+    name = _format_name(format, text)
     file_format = FORMATS[name]
-    rules = ReadOptions(independent, failed_cas, known_verbs, file_format.reuses_processes)
-    fast_result = _read_fast(text, file_format, rules) if len(text) >= LARGE else None
-    if fast_result is not None:
-        history, annotations, notes = fast_result
-        return Imported(history, name, guessed=format is None, annotations=annotations, notes=notes)
-    pairing = Pairing(rules)
+    pairing = Pairing(replace(rules, reuses_processes=file_format.reuses_processes))
     try:
         pairing.add_events(file_format.read(text))
         history = pairing.history()
@@ -131,17 +143,39 @@ def read_history(
     )
 
 
+def _start_of_large_file(source: str | bytes | Path) -> tuple[Path | None, str]:
+    """Return the path and the first lines of a large UTF-8 file. For any other source, return no path.
+
+    The fast reader opens such a file several times, so a pipe or a file descriptor does not qualify.
+    """
+    if isinstance(source, bytes) or (isinstance(source, str) and _is_text(source.removeprefix("\ufeff"))):
+        return None, ""
+    with suppress(OSError, ValueError):  # `_text` reports these, or reads another encoding
+        path = Path(os.path.realpath(source))
+        if path.is_file() and path.stat().st_size >= LARGE and path.parent != Path("/dev/fd"):
+            with path.open(encoding="utf-8-sig", newline="\n") as file:
+                if "\n" in (start := file.read(_START)):
+                    return path, start + file.readline()
+    return None, ""
+
+
 def _read_fast(
-    text: str, file_format: Format, rules: ReadOptions
-) -> tuple[History, tuple[Annotation, ...], tuple[str, ...]] | None:
-    """Try the fast reader. Return None if the text needs the general one."""
+    source: str | Path, start: str, requested: str | None, rules: ReadOptions, executor: "Executor | None" = None
+) -> Imported | None:
+    """Try the fast reader on a text or a file that begins with `start`. Return None if it needs the general reader."""
     from sim.checks.formats.bulk import read_in_bulk
 
     try:
-        history, annotations, counts = read_in_bulk(text, file_format.name, rules)
-    except (NeedsSlowPath, FormatError):
+        name = _format_name(requested, start)
+        history, annotations, counts = read_in_bulk(source, name, rules, executor)
+    except (NeedsSlowPath, FormatError, OSError, UnicodeDecodeError):
         return None
-    return history, annotations, counts.notes(rules.failed_cas)
+    notes = counts.notes(rules.failed_cas)
+    return Imported(history, name, guessed=requested is None, annotations=annotations, notes=notes)
+
+
+def _format_name(requested: str | None, text: str) -> str:
+    return detect(text, tuple(FORMATS)) if requested is None else _validate_format(requested)
 
 
 def write_history(history: History, format: str, faults: Sequence[Fault] = ()) -> str:  # noqa: A002 - as in read_history
