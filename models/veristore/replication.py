@@ -203,6 +203,7 @@ class Standby:
             self._replacement_sender, self._restoring = caller, True
             node.wake_worker()
         else:
+            self._restoring = True  # a paused node can handle more chunks before the task starts
             node.spawn(self._restore(caller))
 
     async def run_next(self) -> None:
@@ -228,7 +229,7 @@ class Standby:
 
     async def _restore(self, caller: Caller) -> None:
         node = self._node
-        chunks, self._chunks, self._restoring = self._chunks, [], True
+        chunks, self._chunks = self._chunks, []
         try:
             await node.engine.restore(caller.source, chunks)
         except (BadSnapshot, NoSpace, NotEmpty) as error:

@@ -4,10 +4,11 @@ from typing import cast
 
 import pytest
 
+from models.veristore.events import Restored
 from models.veristore.node import StoreNode
 from models.veristore.replication import Replicator
-from sim import MS, Verdict
-from sim.running import run
+from sim import MS, Emitted, Verdict
+from sim.running import Running, run
 from sim.scenario.loader import load_text
 from tests.models.recipes import ROOT
 
@@ -77,3 +78,17 @@ def test_a_wiped_standby_receives_a_new_snapshot() -> None:
     )
     assert results["standby-follows"].status == "pass"
     assert [verdict for verdict in results.values() if verdict.status == "fail"] == []
+
+
+def test_a_standby_restores_a_complete_snapshot_although_the_next_one_has_begun() -> None:
+    """The paused n2 wakes up to the last chunk of one snapshot, and to the first chunks of the primary's retries."""
+    overrides = (
+        "workload.0.operations=[{at: 100ms, client: c1, put: [k1, a]}, {at: 4s, client: c1, get: [k1]}]",
+        "faults=[{at: 302ms, for: 2s, pause: {nodes: n2}}]",
+    )
+    text = (ROOT / "scenarios/veristore/standby-follows.yaml").read_text()
+    running, restores = Running(load_text(text, overrides=overrides), 1, keep_trace=False), list[Emitted]()
+    running.world.subscribe((Restored,), restores.append)
+    assert running.finish().failed == ()
+    [restore] = restores
+    assert restore.t_ns < 2310 * MS
