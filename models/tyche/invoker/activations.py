@@ -208,6 +208,7 @@ class Activations:
             return
         if remaining_ns is not None or (command.keep_ns and command.epoch == worker.epoch):
             worker.emit(dropped_before_load(command.preload_id, container.name, function.mb, "over by now", pool))
+            worker.loads.record_ended(command.preload_id)
         worker.ledger.release(pool, allocation)
 
     def _remaining_keep_ns(self, activation: Activation) -> int | None:

@@ -77,6 +77,10 @@ class Loads:
         for preload in self.preloads_of(preload_id.function):
             if preload.preload_id.order <= preload_id.order:
                 self.end(preload, DROPPED, "its time is over")
+        self.record_ended(preload_id)
+
+    def record_ended(self, preload_id: PreloadId) -> None:
+        """Make the worker ignore later commands to load this preload."""
         if not self.is_obsolete(preload_id):
             self._last_ended[preload_id.function] = preload_id
 

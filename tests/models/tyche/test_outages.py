@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from sim import Run, load, run
+from sim.scenario.loader import load_text
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios/tyche"
 
@@ -62,3 +63,34 @@ def test_a_fault_may_fire_while_a_worker_is_paused_before_its_start(fault: str) 
 def test_a_dropped_preload_is_not_revived_on_a_worker_that_holds_an_older_copy() -> None:
     """In this seed n3 misses an Unload, and the next request outlasts its keep-alive time on n2."""
     assert run(load(SCENARIOS / "lull-swarm.yaml"), 200096).failed == ()
+
+
+LOST_REPORTS = """
+version: 1
+name: lost-reports
+duration: 20s
+settle: 10s
+systems:
+  serverless:
+    model: tyche
+    nodes: 2
+    parameters:
+      functions:
+        - {name: a, user: u1, load: 100ms, mb: 100, arrivals: {gap: 300ms}}
+        - {name: b, user: u1, load: 200ms, mb: 200, arrivals: {gap: 300ms}}
+      debug_events: true
+      keep_after: until-load
+      p_load: 50%
+      window: 2
+      start: 100ms..500ms
+      retry: 2s
+      forget: 5s
+      serve_within: 9s
+network: {latency: {lognormal: {median: 1ms, p99: 8ms}}}
+faults: [{at: 0s, for: 10s, hold: {from: n2, messages: Dropped, drop: true}}]
+"""
+
+
+def test_a_worker_ignores_the_load_of_a_preload_that_ended_during_its_request() -> None:
+    """In this seed a request outlasts its keep-alive time, and the controller still lists an older copy on n2."""
+    assert run(load_text(LOST_REPORTS), 68).failed == ()
