@@ -185,10 +185,7 @@ class ExpertNode(ShardHost):
 
     @on(Compute)
     def compute(self, source: str, compute: Compute) -> None:
-        if not self.is_current_epoch(compute.epoch):
-            # (session, number) identifies the work to the dispatcher that sent it.
-            self.send(source, ComputeRefused(compute.session, compute.number, why="another epoch"))
-        elif compute.fetch:
+        if compute.fetch and self.is_current_epoch(compute.epoch):
             self._staging_buffer.fetch(compute, lambda: self._enqueue(source, compute))
         else:
             self._enqueue(source, compute)
@@ -198,6 +195,10 @@ class ExpertNode(ShardHost):
         return epoch == self.epoch
 
     def _enqueue(self, source: str, compute: Compute) -> None:
+        if not self.is_current_epoch(compute.epoch):  # a new epoch can also begin while a fetch waits
+            # (session, number) identifies the work to the dispatcher that sent it.
+            self.send(source, ComputeRefused(compute.session, compute.number, why="another epoch"))
+            return
         # `pairs` lists (token, expert) pairs. `release` is the version of a compressed expert.
         matches = [
             self.shards.find_servable(compute.layer, pair.expert, pair.kind, pair.release) for pair in compute.pairs

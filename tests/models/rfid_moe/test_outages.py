@@ -6,10 +6,12 @@ import pytest
 
 from models.rfid_moe.control.node_monitor import NodeMonitor
 from models.rfid_moe.events import ShardState
-from models.rfid_moe.messages import Heartbeat, ShardStatus
-from models.rfid_moe.shards import FULL, LOADING, READY, Copy, PlacementMap, Row
+from models.rfid_moe.messages import Compute, EpochOutdated, Heartbeat, Load, ShardStatus, TokenExpertPair
+from models.rfid_moe.node import ExpertNode
+from models.rfid_moe.shards import FULL, LOADING, READY, STAGING_BUFFER, Copy, PlacementMap, Row
 from reports.recording import recording_of
-from sim import SECOND, Run, load, run
+from sim import MS, SECOND, Run, load, run
+from sim.running import Running
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios/rfid_moe"
 
@@ -62,3 +64,20 @@ def test_a_late_copy_of_a_load_does_not_free_the_row_of_a_busy_buffer() -> None:
     )
     loaded = load(SCENARIOS / "mutants/busy-buffer.yaml", (faults, "systems.moe.mutant=", "expect=pass"))
     assert run(loaded, 16).failed == ()
+
+
+def test_a_fetch_from_an_earlier_epoch_does_not_block_the_staging_buffer() -> None:
+    """The node begins a new epoch and gets a new buffer between the arrival of a fetch and its turn."""
+    loaded = load(SCENARIOS / "mutants/busy-buffer.yaml", ("faults=[]",))
+    world = Running(loaded, 1, keep_trace=False).world
+    world.boot()
+    world.run_until(MS)
+    node = world.nodes["n6"].actor
+    assert isinstance(node, ExpertNode)
+    expert = next(number for number in range(8) if "n6" in node.stored_weights.nodes_storing(0, number))
+    node.compute("n3", Compute(1, 1, 0, node.epoch, (TokenExpertPair(0, 1, expert, FULL, 0),), fetch=True))
+    node.outdated("n2", EpochOutdated(known=node.epoch + 1))
+    node.load("n2", Load(1, Row(999, "n6", node.epoch, -1, -1, STAGING_BUFFER, 0, node.settings.full_bytes)))
+    world.run_until(SECOND // 10)
+    assert not node.shards.is_buffer_in_use(node.shards.resident[999])
+    world.close()
