@@ -13,7 +13,7 @@ from models.raft.events import (
     SnapshotRequested,
 )
 from models.raft.invariants.base import LogInvariant, short_hash
-from models.raft.invariants.logs import DurableLogs, VotersAndLearners
+from models.raft.invariants.logs import NO_CHAIN, DurableLogs, VotersAndLearners
 from models.raft.repair import SNAPSHOT_INDEX
 from sim import Emitted, RunRecord, format_ns
 from sim.invariants import node_and_time, sees
@@ -43,13 +43,20 @@ class RepairedRight(LogInvariant):
     @sees(Repaired)
     def on_repair(self, repair: Emitted[Repaired]) -> None:
         self.judged = True
-        event = repair.event
-        if event.chain not in self._logs.by_server[repair.node].ever_stored:
+        event, log = repair.event, self._logs.by_server[repair.node]
+        lost = log.chain_hash_at(event.index)
+        if event.chain not in log.ever_stored:
             sentence = (
                 f"{node_and_time(repair)} repaired index {event.index} with {short_hash(event.chain)} from "
                 f"{event.source}, but never held that entry"
             )
             self.report_violation(repair, sentence)
+        elif lost and lost not in (NO_CHAIN, event.chain):
+            sentence = (
+                f"{node_and_time(repair)} repaired index {event.index} with {short_hash(event.chain)} from "
+                f"{event.source}, but had replaced that entry with {short_hash(lost)}"
+            )
+            self.report_violation(repair, sentence, variant="replaced")
         if (repair.node, repair.incarnation, event.index) in self._unknown:
             self._unknown[repair.node, repair.incarnation, event.index] = repair
             previous = self._unknown.get((repair.node, repair.incarnation, event.index - 1))

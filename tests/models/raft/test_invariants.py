@@ -327,9 +327,20 @@ def test_a_repair_of_a_torn_batch_is_judged_by_the_entry_after_the_hole(
     peer: Story = added("n2", 1, 2, 3)
     restart: Story = [*added("n1", 1), ("n1", recovered(1, None, A, bytes(8), C)), ("n1", CopyLost(1, 2, 0))]
     story = [*peer, *restart] if peer_stores_first else [*restart, *peer]
+    assert is_wrong_repair([*story, ("n1", Repaired(1, 2, 1, copy, "n2"))]) == is_violation
+
+
+@pytest.mark.parametrize(("copy", "is_violation"), [(B, False), (X, True)])
+def test_a_repair_must_not_bring_back_a_truncated_entry(copy: bytes, *, is_violation: bool) -> None:
+    replaced: Story = [*added("n1", 1, 2, chains={2: X}), ("n1", Truncated(1, 2)), *added("n1", 2)]
+    restart: Story = [("n1", recovered(1, None, A, B)), ("n1", CopyLost(1, 2, 1))]
+    assert is_wrong_repair([*replaced, *restart, ("n1", Repaired(1, 2, 1, copy, "n2"))]) == is_violation
+
+
+def is_wrong_repair(story: Story) -> bool:
     check = RepairedRight(DurableLogs())
-    for number, (node, event) in enumerate([*story, ("n1", Repaired(1, 2, 1, copy, "n2"))], 1):
+    for number, (node, event) in enumerate(story, 1):
         for kind, observe in check.event_observers():
             if isinstance(event, kind):
                 observe(Emitted(number, node, 1, number, event))
-    assert check.violated == is_violation
+    return check.violated
