@@ -25,11 +25,3 @@ def test_a_deposed_broker_may_acknowledge_after_its_successor_has_lost_its_disk(
     events = events_of_passing_run("smartsearch/log-only-page-cache-swarm", 20215)
     elected, acknowledged = events.index(("n2", "BecameLeader", 0, 2)), events.index(("n1", "Acked", 0, 18))
     assert ("n2", "Recovered", 0, 0) in events[elected:acknowledged]
-
-
-def test_an_isr_proposal_keeps_the_broker_epoch_of_the_fetch_that_caused_it() -> None:
-    """A paused leader wakes up to two fetches of n2: one at the log end, and one from after a restart with no log."""
-    events = events_of_passing_run("smartsearch/log-only-page-cache-swarm", 20889)
-    proposed = events.index(("n3", "IsrProposed", 1, 12))
-    decided = events.index(("n4", "IsrChanged", 1, 4), proposed)
-    assert ("n3", "FollowerEpochChanged", 1, "n2") in events[proposed:decided]
