@@ -40,6 +40,8 @@ class NodeMonitor:
     def assume_alive(self, placement: PlacementMap, now: int) -> None:
         """Let a new leader treat the nodes of the committed map as alive until they time out.
 
+        This excludes a node that is known to have restarted since, because the map describes its earlier epoch.
+
         The leader must ignore heartbeats that are older than the map, because they lack shards that are ready by now.
         """
         serials = dict(placement.heartbeats)
@@ -48,8 +50,10 @@ class NodeMonitor:
             status = self._statuses.get(node)
             if status is None or status.epoch < epoch:
                 status = self._statuses[node] = NodeStatus(epoch, now)
-            if status.epoch == epoch and status.serial < serials.get(node, 0):
-                status.serial, status.shards = serials[node], None
+            if status.epoch == epoch:
+                status.last_seen = now
+                if status.serial < serials.get(node, 0):
+                    status.serial, status.shards = serials[node], None
 
     def heartbeat_serial(self, node: str) -> int:
         return self._statuses[node].serial

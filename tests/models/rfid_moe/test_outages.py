@@ -56,6 +56,16 @@ def test_a_new_leader_ignores_a_heartbeat_that_is_older_than_the_map(*, arrives_
     assert monitor.shard_state(row) is None
 
 
+@pytest.mark.parametrize("known_epoch", [1, 2, 3])
+def test_a_new_leader_gives_a_mapped_node_a_whole_timeout(known_epoch: int) -> None:
+    """The controller last heard n7 long before the election. The map lists n7 in epoch 2."""
+    monitor = NodeMonitor(dead_after=SECOND)
+    monitor.record("n7", Heartbeat(known_epoch, serial=3, shards=()), now=0)
+    monitor.assume_alive(PlacementMap(3, (), (("n7", 2),), (("n7", 4),)), now=5 * SECOND)
+    assert monitor.is_alive("n7", now=6 * SECOND) == (known_epoch <= 2)  # the map says nothing about a later epoch
+    assert not monitor.is_alive("n7", now=6 * SECOND + 1)
+
+
 def test_a_late_copy_of_a_load_does_not_free_the_row_of_a_busy_buffer() -> None:
     faults = (
         "faults=[{at: 500ms, crash: {nodes: n6, restart: never}},"
