@@ -4,7 +4,6 @@ An entry is represented by its *chain*, a running hash of the log up to it. The 
 To find a snapshot's entries, the code follows the chains backwards. An event's `record` is its position in the trace.
 """
 
-from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from itertools import pairwise
@@ -51,6 +50,7 @@ class DurableLog:
         self.ever_stored = {NO_CHAIN}  # every chain that was durable here at some time
         self.readable_before_restart: set[bytes] = set()  # chains that were fully readable before some restart
         self.faulty: set[int] = set()  # indices of corrupt entries that await repair; 0 is the snapshot
+        self.uncertain: set[int] = set()  # indices whose chains were lost; `chains` holds a guess or NO_CHAIN there
         self.config_indices: list[int] = []  # indices of configuration entries
         self.last_commit: Committed | None = None
         self.commit_index = 0  # a restart lowers it to the snapshot's index
@@ -78,17 +78,25 @@ class DurableLog:
         if first < len(self.chains):
             del self.terms[first:], self.chains[first:]
             self.faulty = {index for index in self.faulty if index < first}
+            self.uncertain = {index for index in self.uncertain if index < first}
             while self.config_indices and self.config_indices[-1] >= first:
                 self.config_indices.pop()
 
+    def identify(self, index: int, term: int, chain: bytes) -> None:
+        """Replace the guess at an uncertain index, and keep the entries after it."""
+        if self.chains[index] != chain and index in self.config_indices:
+            self.config_indices.remove(index)
+        self.terms[index], self.chains[index] = term, chain
+        self.ever_stored.add(chain)
+        self.uncertain.remove(index)
+
     def keep_common_prefix(self, first: int, chains: Iterable[bytes]) -> int:
         """Truncate at the first difference from `chains`, which start at index `first`. Return the last equal index."""
-        expected = list(chains)
-        common = bisect_left(
-            range(first, min(len(self.chains), first + len(expected))),
-            True,
-            key=lambda index: self.chains[index] != expected[index - first],
-        )
+        common = 0
+        for held, expected in zip(self.chains[first:], chains, strict=False):
+            if held != expected:  # a guessed chain can be equal again after this difference
+                break
+            common += 1
         self.truncate(first + common)
         return first + common - 1
 
@@ -171,11 +179,24 @@ class DurableLogs:
             log.faulty.add(event.index)
         elif isinstance(event, Repaired):
             log.faulty.discard(event.index)
-            if log.chain_hash_at(event.index) == NO_CHAIN:  # a peer may have stored the entry since the restart
-                self._infer_lost_chains(log.chains)
-                log.ever_stored.update(log.chains)
+            if event.index in log.uncertain:
+                self._identify_repaired(log, event)
             if event.chain in self._members and log.chain_hash_at(event.index) == event.chain:
                 log.config_indices = sorted({*log.config_indices, event.index})
+
+    def _identify_repaired(self, log: DurableLog, repair: Repaired) -> None:
+        """Derive the uncertain chains from entries that peers have reported since the restart.
+
+        If the repaired index stays uncertain, no event says which entry was lost. The log then adopts the copy.
+        """
+        for index in sorted(log.uncertain, reverse=True):
+            successor = log.chain_hash_at(index + 1)
+            if index + 1 not in log.uncertain and successor in self._predecessors:
+                chain = self._predecessors[successor][0]
+                _, term = self._predecessors.get(chain, (NO_CHAIN, log.terms[index]))
+                log.identify(index, term, chain)
+        if repair.index in log.uncertain:
+            log.identify(repair.index, repair.entry_term, repair.chain)
 
     def servers_too_damaged_to_start(self, record: RunRecord) -> set[str]:
         """Return the servers that failed their last start and have synced data that a fault damaged."""
@@ -203,7 +224,8 @@ class DurableLogs:
 
     def _append(self, log: DurableLog, index: int, term: int, chain: bytes) -> None:
         log.append(index, term, chain)
-        if chain != NO_CHAIN and (index == 1 or log.chains[-2] != NO_CHAIN):
+        is_link_known = chain != NO_CHAIN and (index == 1 or log.chains[-2] != NO_CHAIN)
+        if is_link_known and index not in log.uncertain and index - 1 not in log.uncertain:
             self._predecessors.setdefault(chain, (log.chains[-2], term))
         if chain in self._members:
             log.config_indices.append(index)
@@ -225,10 +247,12 @@ class DurableLogs:
             self._install(log, last=event.first - 1, term=0, chain=event.base_chain)
         recovered = [event.chains[offset : offset + CHAIN_SIZE] for offset in range(0, len(event.chains), CHAIN_SIZE)]
         self._infer_lost_chains(recovered)
+        uncertain = {index for index, chain in enumerate(recovered, event.first) if chain == NO_CHAIN}
         recovered = [
             self._chain_or_previous(log, event.first + position, chain) for position, chain in enumerate(recovered)
         ]
         common = log.keep_common_prefix(event.first, recovered)
+        log.uncertain = uncertain
         # `event.terms` holds (first index, term) for each term in the log.
         bounds = [*event.terms, (event.last + 1, 0)]
         for (first, term), (end, _) in pairwise(bounds):
@@ -245,7 +269,10 @@ class DurableLogs:
                 chains[position] = self._predecessors[chains[position + 1]][0]
 
     def _chain_or_previous(self, log: DurableLog, index: int, chain: bytes) -> bytes:
-        """Return the recovered chain. If corruption has destroyed it, return the chain last seen at this index."""
+        """Return the recovered chain. If it is lost, guess the chain last seen at this index.
+
+        The guess is wrong if a torn batch has replaced that entry before the server could report the change.
+        """
         return chain if chain != NO_CHAIN else log.chain_hash_at(index) or chain
 
     def _history(self, last: int, term: int, chain: bytes) -> list[tuple[int, bytes]]:

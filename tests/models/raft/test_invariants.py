@@ -337,6 +337,34 @@ def test_a_repair_must_not_bring_back_a_truncated_entry(copy: bytes, *, is_viola
     assert is_wrong_repair([*replaced, *restart, ("n1", Repaired(1, 2, 1, copy, "n2"))]) == is_violation
 
 
+TORN_REPLACEMENT: Story = [
+    *added("n1", 1, 2, chains={2: X}),
+    ("n1", recovered(1, None, A, bytes(8), C)),
+    ("n1", CopyLost(1, 2, 0)),
+]
+"""n1 replaced its entry 2, and the power failed before any server could report the new entries 2 and 3."""
+
+
+@pytest.mark.parametrize(("copy", "is_violation"), [(B, False), (X, True)])
+def test_a_repair_of_a_torn_batch_is_not_judged_by_the_entry_that_the_batch_replaced(
+    copy: bytes, *, is_violation: bool
+) -> None:
+    story = [*TORN_REPLACEMENT, *added("n2", 1, 2, 3), ("n1", Repaired(1, 2, 1, copy, "n2"))]
+    assert is_wrong_repair(story) == is_violation
+
+
+def test_a_repair_is_taken_on_trust_while_no_event_identifies_the_lost_entry() -> None:
+    story: Story = [*TORN_REPLACEMENT, ("n1", Repaired(1, 2, 1, B, "n2"))]
+    assert not is_wrong_repair(story)
+    assert fold(*story).by_server["n1"].chains[1:] == [A, B, C]
+
+
+def test_a_guessed_chain_does_not_hide_an_earlier_change_of_a_recovered_log() -> None:
+    old, lost = added("n1", 1, 2, 3, chains={1: X}), bytes(8)
+    logs = fold(*old, ("n1", recovered(1, None, A, lost, lost, b"dddddddd")))
+    assert logs.by_server["n1"].chain_hash_at(1) == A
+
+
 def is_wrong_repair(story: Story) -> bool:
     check = RepairedRight(DurableLogs())
     for number, (node, event) in enumerate(story, 1):
