@@ -92,6 +92,21 @@ class RenamedUnsynced(Snapshots):
 
 
 @MUTANTS.add(
+    "appends-to-leftover",
+    replaces="snapshots",
+    breaks="liveness",
+    source="a common mistake",
+    scenario="snapshot-leftover",
+)
+class AppendsToLeftover(Snapshots):
+    """Appends a new snapshot to the temporary file that a crash has left behind."""
+
+    @override
+    def clear_temp_file(self) -> None:
+        pass
+
+
+@MUTANTS.add(
     "snapshot-eats-suffix",
     replaces="snapshot_receiver",
     breaks="quorum-log leader-completeness committed-durable committed-stable",

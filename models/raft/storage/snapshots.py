@@ -122,8 +122,7 @@ class Snapshots:
 
     def save(self, snapshot: Snapshot) -> None:
         disk, body = self._disk, encode_snapshot(snapshot)
-        if disk.exists(TEMP_SNAPSHOT_FILE):
-            disk.truncate(TEMP_SNAPSHOT_FILE, 0)
+        self.clear_temp_file()
         self.digest = snapshot_digest(body)
         header = _header(snapshot.last_included, self.digest)
         disk.append(TEMP_SNAPSHOT_FILE, header + header + body)
@@ -133,6 +132,11 @@ class Snapshots:
         node, term = self._node, self._node.hard_state.term
         node.emit(SnapshotSaved(term, snapshot.index, snapshot.term, snapshot.chain))
         node.emit(StateDigest(term, snapshot.index, node.sessions.digest()))
+
+    def clear_temp_file(self) -> None:
+        """A crash during an earlier save can leave this file behind. Its bytes must not precede the new snapshot."""
+        if self._disk.exists(TEMP_SNAPSHOT_FILE):
+            self._disk.truncate(TEMP_SNAPSHOT_FILE, 0)
 
     def replace_file(self) -> None:
         """Sync before renaming, so that the old snapshot survives a failed sync."""
