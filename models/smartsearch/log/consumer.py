@@ -133,19 +133,26 @@ class Consumer:
             while self.member.draining:  # an operator keeps this consumer out of the group
                 await self.actor.sleep(BACKOFF)
             await self.member.join()
-            positions = await self.member.positions()
-            active_partitions = set(self.member.partitions)
-            for partition in self.member.partitions:
-                start = await self._start_position(partition, positions.get(partition))
-                self.actor.spawn(self._read(start, active_partitions))
-            if not self.member.partitions:
-                self.actor.spawn(self.idle(self.member.generation))
+            # Heartbeats begin at the end of the join, as in Kafka. A slow start must not expire the session.
+            starting = self.actor.spawn(self._start_readers(self.member.generation))
             await self.member.heartbeat()
             self.member.generation = 0  # the generation has ended
+            starting.cancel()
 
-    async def _read(self, start: m.Position, active_partitions: set[int]) -> None:
+    async def _start_readers(self, generation: int) -> None:
+        """Find the start position of each assigned partition, and start its reader."""
+        positions = await self.member.positions()
+        active_partitions = set(self.member.partitions)
+        for partition in self.member.partitions:
+            start = await self._start_position(partition, positions.get(partition))
+            self.actor.spawn(self._read(start, generation, active_partitions))
+        if not self.member.partitions:
+            await self.idle(generation)
+
+    async def _read(self, start: m.Position, generation: int, active_partitions: set[int]) -> None:
         """Read one partition. The last reader to stop keeps polling, so that the consumer stays in the group."""
-        generation = self.member.generation
+        if self.member.generation != generation:  # the generation ended before this task began
+            return
         await self.parts.partition_reader(self, start).run()
         active_partitions.remove(start.partition)
         if not active_partitions:
@@ -160,6 +167,7 @@ class Consumer:
     async def _start_position(self, partition: int, committed: m.Position | None) -> m.Position:
         """Return the committed position, or the log start if the group has none."""
         while committed is None:
+            self.member.last_poll = self.actor.monotonic()  # Kafka's consumer looks up offsets inside its poll
             bounds = await self.readable_offsets(partition)
             committed = None if bounds is None else m.Position(partition, bounds.start, epoch=0)
         return committed

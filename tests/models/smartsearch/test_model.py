@@ -16,7 +16,7 @@ from tests.campaign import size
 
 ROOT = Path(__file__).parents[3]
 SCENARIOS = ROOT / "scenarios/smartsearch"
-GOLDEN = "4468f605d48e9b78ee015d6b8671e170"
+GOLDEN = "c1e210159fba30edd9273bbf8722a502"
 
 
 @pytest.mark.parametrize(
