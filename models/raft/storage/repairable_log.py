@@ -95,7 +95,7 @@ class RepairableLog(Log):
         self._write_marks(first)
 
     def truncate(self, first: int) -> None:
-        """Remove the marks durably first, so that a crash cannot leave old marks behind newer entries."""
+        """Remove the marks and then the frames durably, so that a crash cannot mix old and new entries."""
         if self.is_unmarked_hole(first - 1):
             self.reset(self.entry_id(first - 1))
             return
@@ -103,6 +103,7 @@ class RepairableLog(Log):
         self._disk.truncate(name, slot_offset(self.base, first))
         self._disk.fsync(name)
         super().truncate(first)
+        self._disk.fsync(LOG_FILE)
 
     def replace(self, entries: Sequence[Entry]) -> None:
         """Replace unknown entries atomically, because they might be committed even if a later entry conflicts.

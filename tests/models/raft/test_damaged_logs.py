@@ -27,7 +27,7 @@ SNAPSHOTS = range(LAST + 1)
 
 
 def diverging_at(conflict: int) -> History:
-    return (*OLD[: conflict - 1], *(Entry(conflict + n, 9, "command", payload=b"new" * 5) for n in range(2)))
+    return (*OLD[: conflict - 1], *(Entry(conflict + n, 9, "command", payload=b"new" * 5) for n in range(3)))
 
 
 def recover(disk: Files, snapshot: EntryId) -> MarkedLog:
@@ -173,6 +173,16 @@ def test_damage_that_a_truncation_did_not_notice_cannot_join_two_histories(confl
     for state in states:
         with suppress(DiskError):  # a server that cannot identify its last entries refuses to start
             assert_recovers(state, LOG_START, conflict - 1, OLD, new)
+
+
+@pytest.mark.parametrize("conflict", range(1, LAST + 1))
+def test_a_torn_replacement_cannot_leave_old_entries_before_a_gap_and_new_marks(conflict: int) -> None:
+    """A gap of unknown entries hides that the chains on its two sides do not match. It needs three new entries."""
+    new, files = diverging_at(conflict), undamaged(OLD)[1]
+    disk = CrashingFiles(tuple(files.items()))
+    recover(disk, LOG_START).replace(new[conflict - 1 :])
+    for state in disk.crash_states():
+        assert_recovers(state, LOG_START, conflict - 1, OLD, new)
 
 
 def test_an_entry_is_appended_at_its_offset_if_a_crash_kept_only_the_mark_of_the_previous_one() -> None:
