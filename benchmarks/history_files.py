@@ -1,7 +1,8 @@
 """Times `sim check` on files: ``python -m benchmarks.history_files [OBJECT...] [--size N] [--keep FOLDER]``.
 
 Each history has ten clients, and one operation in a thousand has an unknown outcome. It is written as JSON lines and as
-Jepsen's EDN. A separate process checks each file, and its CPU time and peak memory are printed.
+Jepsen's EDN. A separate process checks each file, and its times and peak memory are printed. The processor time
+includes the workers that help to read. The memory is that of the largest process.
 
 The history of `list-append` differs: it has N / 10 sequential transactions in one component, and it fails.
 """
@@ -12,6 +13,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
@@ -97,13 +99,15 @@ def write(name: str, size: int, as_json: Path, as_edn: Path) -> None:
             edn_file.write(edn_line)
 
 
-def check(file: Path, name: str) -> str:
-    """Run `sim check`, and format its verdict, processor time and peak memory."""
-    command = [sys.executable, "-m", "sim", "check", str(file), "--spec", name]
+def check(file: Path, name: str, jobs: str | None = None) -> str:
+    """Run `sim check`, and format its verdict, wall time, processor time and peak memory."""
+    command = [sys.executable, "-m", "sim", "check", str(file), "--spec", name, *(("--jobs", jobs) if jobs else ())]
+    began = time.perf_counter()
     child = subprocess.Popen(command, stdout=subprocess.DEVNULL)
     _, code, used = os.wait4(child.pid, 0)
     verdict = {0: "pass", 1: "fail"}.get(os.waitstatus_to_exitcode(code), "unknown")
-    return f"{verdict}  {used.ru_utime + used.ru_stime:6.1f} s  {used.ru_maxrss / 1024:6.0f} MB"
+    wall, processor = time.perf_counter() - began, used.ru_utime + used.ru_stime
+    return f"{verdict}  {wall:6.1f} s wall  {processor:6.1f} s processor  {used.ru_maxrss / 1024:6.0f} MB"
 
 
 def main() -> None:
@@ -112,6 +116,7 @@ def main() -> None:
     parser.add_argument("objects", nargs="*", metavar="OBJECT", default=list(MAKERS))
     parser.add_argument("--size", type=int, default=1_000_000)
     parser.add_argument("--keep", metavar="FOLDER", help="keep the files in this folder, and use those that it has")
+    parser.add_argument("--jobs", metavar="N", help="pass this option to `sim check`")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         for name in arguments.objects:
@@ -121,7 +126,7 @@ def main() -> None:
                 with ProcessPoolExecutor(1) as pool:  # a child's peak memory starts at its parent's, so stay small
                     pool.submit(write, name, arguments.size, *files).result()
             for notation, file in zip(NOTATIONS, files, strict=True):
-                print(f"{name:<14}{notation:<8}{check(file, name)}", flush=True)
+                print(f"{name:<14}{notation:<8}{check(file, name, arguments.jobs)}", flush=True)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ standard error, and return a partial result after an interrupt.
 """
 
 import json
+import sys
 from collections.abc import Mapping, Sequence
 from contextlib import contextmanager
 from itertools import product
@@ -21,7 +22,6 @@ from sim.explore.shrunk import ShrinkBudget, Shrunk
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.sweep import Sweep
 from sim.explore.sweeps.sweep import sweep as run_sweep
-from sim.explore.workers.processes import main_module_hidden
 from sim.model import find_model
 from sim.result import Run
 from sim.scenario.folders import folders_near
@@ -71,7 +71,7 @@ def sweep(
         import_paths=folders_near(loaded.path),
         collect_coverage=coverage,
     )
-    with _progress(quiet) as line, main_module_hidden():
+    with _progress(quiet) as line, _main_module_hidden():
         from reports.sweeps import progress_line
 
         return run_sweep(
@@ -98,7 +98,7 @@ def shrink(
     `seconds` limit the effort. Raises NothingToShrink if there is no such failure.
     """
     loaded, seed = _scenario_and_seed(subject, seed)
-    with _progress(quiet) as line, main_module_hidden():
+    with _progress(quiet) as line, _main_module_hidden():
         return shrink_seed(
             loaded, seed, check=check, executor=_executor_for(jobs, runs), budget=ShrinkBudget(runs, seconds),
             import_paths=folders_near(loaded.path), on_step=line.show,
@@ -123,7 +123,7 @@ def explain(
     """
     loaded, seed = _scenario_and_seed(subject, seed)
     budget, import_paths = ShrinkBudget(runs, seconds), folders_near(loaded.path)
-    with main_module_hidden():
+    with _main_module_hidden():
         return explain_seed(
             loaded, seed, check=check, versus=versus, seeds=seeds, executor=_executor_for(jobs, runs), budget=budget,
             import_paths=import_paths,
@@ -154,7 +154,7 @@ def mutants(
         for scenario in scenarios_for_mutant(model, mutant, swarm=False, extra_files=scenarios)
     ]
     executor = _executor_for(jobs, len(targets) * repeat + reference)
-    with _progress(quiet) as line, main_module_hidden():
+    with _progress(quiet) as line, _main_module_hidden():
         return measure_kill_matrix(
             targets,
             MatrixBudget(repeat=repeat, max_seeds=seeds, min_reference_runs=reference),
@@ -183,6 +183,19 @@ def _executor_for(jobs: int | None, runs: int) -> str:
     if jobs is None:
         return "serial" if runs <= SERIAL_RUNS_MAX else "process"
     return "serial" if jobs == 1 else f"process:{jobs}"
+
+
+@contextmanager
+def _main_module_hidden() -> "Iterator[None]":
+    """Hide `__main__` from multiprocessing, so that workers do not execute the caller's script again."""
+    main = sys.modules["__main__"]
+    hidden: dict[str, object] = {name: vars(main)[name] for name in ("__file__", "__spec__") if name in vars(main)}
+    for name in hidden:
+        setattr(main, name, None)
+    try:
+        yield
+    finally:
+        vars(main).update(hidden)
 
 
 @contextmanager

@@ -1,6 +1,6 @@
 """Type-strict comparison and interning of the values that clients read and write: 1, True and 1.0 all differ."""
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from itertools import chain
 from operator import is_
 from typing import Any
@@ -91,10 +91,14 @@ class InternTable:
             codes.append(code)
         return codes
 
-    def merge(self, other: "InternTable") -> "list[int]":
-        """Add the values of another table, and return their codes in this one."""
+    def merge(self, other: "InternTable", compact: Callable[[Any], Hashable]) -> "list[int]":
+        """Add the values of another table, and return their codes in this one.
+
+        `compact` gets the values that are their own `strict_key`. It returns an equal value to store instead.
+        """
         intern, known, codes = self._codes.setdefault, self._values, []
-        for key, value in zip(other._codes, other._values, strict=True):
+        for other_key, other_value in zip(other._codes, other._values, strict=True):
+            key, value = (compact(other_key),) * 2 if other_key is other_value else (other_key, other_value)
             code = intern(key, len(known))
             if code == len(known):
                 known.append(value)

@@ -39,11 +39,11 @@ _Block = dict[str, Ints]
 """One array for each field, with an item for each line of a chunk."""
 
 
-def read_edn_columns(text: str) -> EventColumns:
-    """Parse a file. Raise NeedsSlowPath if a line does not hold exactly one event."""
+def read_edn_columns(text: str, events: EventColumns | None = None) -> EventColumns:
+    """Parse lines into `events`. Raise NeedsSlowPath if a line does not hold exactly one event."""
     if HOLE in text or IGNORED in text:
         raise NeedsSlowPath
-    reader = _Reader()
+    reader = _Reader(events or EventColumns())
     for chunk in chunks(text):
         reader.add(chunk)
     return reader.events
@@ -52,9 +52,9 @@ def read_edn_columns(text: str) -> EventColumns:
 class _Reader:
     """Turns chunks of lines into columns. Most columns hold codes: indices into tables of distinct values."""
 
-    def __init__(self) -> None:
-        self.events = EventColumns()
-        self._values = ValueTexts(self.events.values, parse_values, EDN_NOTATIONS)
+    def __init__(self, events: EventColumns) -> None:
+        self.events = events
+        self._values = ValueTexts(events.values, parse_values, EDN_NOTATIONS, events.pool)
         self._layouts: dict[str, Layout] = {}
 
     def add(self, chunk: str) -> None:

@@ -13,6 +13,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sim.checks.formats.blocks import NeedsSlowPath
+from sim.checks.formats.value_texts import InternPool
 from sim.checks.values import InternTable
 
 Ints = NDArray[Any]
@@ -42,10 +43,15 @@ class EventColumns:
 
     def __init__(self) -> None:
         self.verbs, self.keys, self.values, self.clients = InternTable(), InternTable(), InternTable(), InternTable()
+        self.pool = InternPool()
         self.nemesis: list[NemesisEvent] = []
         self._columns = {name: array("q" if name in _INT64_COLUMNS else "i") for name in COLUMNS}
         self._first_index = self._last_index = MISSING
         self._next_line = 1
+
+    def __getstate__(self) -> dict[str, object]:
+        """Leave out the pool, which another process does not need."""
+        return vars(self) | {"pool": InternPool()}
 
     def column(self, name: str) -> Ints:
         return np.frombuffer(self._columns[name], dtype=np.int64 if name in _INT64_COLUMNS else np.int32)
@@ -89,7 +95,9 @@ class EventColumns:
             (self.values, later.values, ("value", "result")),
             (self.clients, later.clients, ("client",)),
         ):
-            codes = as_array([*table.merge(other), MISSING])  # the index MISSING selects the last item
+            codes = as_array(
+                [*table.merge(other, self.pool.compact), MISSING]
+            )  # the index MISSING selects the last item
             block |= {name: codes[block[name]] for name in names}
         self.extend(block)
 

@@ -33,9 +33,9 @@ class _Line(msgspec.Struct, forbid_unknown_fields=True, gc=False, kw_only=True):
     client: str | None = None
 
 
-def read_json_columns(text: str) -> EventColumns:
-    """Parse a file. Raise NeedsSlowPath if a line does not hold exactly one ordinary event."""
-    reader, decode = _Reader(), msgspec.json.Decoder(_Line).decode_lines
+def read_json_columns(text: str, events: EventColumns | None = None) -> EventColumns:
+    """Parse lines into `events`. Raise NeedsSlowPath if a line does not hold exactly one ordinary event."""
+    reader, decode = _Reader(events or EventColumns()), msgspec.json.Decoder(_Line).decode_lines
     for chunk in chunks(text):
         try:
             data = chunk.encode()
@@ -52,9 +52,9 @@ def read_json_columns(text: str) -> EventColumns:
 class _Reader:
     """Turns decoded lines into columns. Most columns hold codes: indices into tables of distinct values."""
 
-    def __init__(self) -> None:
-        self.events = events = EventColumns()
-        self._values = ValueTexts(events.values, _parse_values, JSON_NOTATIONS)
+    def __init__(self, events: EventColumns) -> None:
+        self.events = events
+        self._values = ValueTexts(events.values, _parse_values, JSON_NOTATIONS, events.pool)
         self._types, self._verbs = _CachedCodes(InternTable(EVENT_TYPES)), _CachedCodes(events.verbs)
         self._keys, self._clients = _CachedCodes(events.keys), _CachedCodes(events.clients)
 

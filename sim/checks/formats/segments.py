@@ -15,7 +15,7 @@ from sim.checks.formats.blocks import NeedsSlowPath
 from sim.checks.formats.event_columns import EventColumns
 from sim.world.garbage import infrequent_gc
 
-Parser = Callable[[str], EventColumns]
+Parser = Callable[[str, EventColumns | None], EventColumns]
 
 SEGMENT_BYTES = 1 << 23
 
@@ -44,7 +44,7 @@ def read_segments(path: Path, parse: Parser, executor: Executor | None) -> Event
         for segment in segments:
             future = futures.pop(segment, None)
             if future is None or future.cancel() or future.exception():
-                events.append(_read(segment, parse))
+                _read(segment, parse, events)
             else:
                 events.append(future.result())
     finally:
@@ -53,7 +53,7 @@ def read_segments(path: Path, parse: Parser, executor: Executor | None) -> Event
     return events
 
 
-def _read(segment: _Segment, parse: Parser) -> EventColumns:
+def _read(segment: _Segment, parse: Parser, events: EventColumns | None = None) -> EventColumns:
     with segment.path.open("rb") as file:
         if segment.start:
             file.seek(segment.start - 1)
@@ -69,7 +69,7 @@ def _read(segment: _Segment, parse: Parser) -> EventColumns:
     if text and not is_last and not text[text.rfind("\n", 0, -1) + 1 :].rstrip(" \t\r\n").endswith("}"):
         raise NeedsSlowPath
     with infrequent_gc():
-        return parse(text)
+        return parse(text, events)
 
 
 def _version(stat: os.stat_result) -> tuple[int, ...]:

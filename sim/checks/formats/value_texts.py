@@ -5,7 +5,7 @@ converts values to type-strict keys. A str, int, bytes or None needs no conversi
 these.
 """
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from itertools import chain, filterfalse
 from typing import Any
 
@@ -44,6 +44,12 @@ class InternPool:
         """
         return tuple(map(self._members.setdefault, members, members))
 
+    def compact(self, value: Hashable) -> Hashable:
+        """Return an equal value. If it is a long collection, its members are pooled. It must hold no bool or float."""
+        if isinstance(value, (tuple, frozenset)) and len(value) >= _LONG:
+            return type(value)(self.intern(value))
+        return value
+
     def parse_array(self, text: str) -> tuple[list[Any], bool]:
         """Return the normalised members of a JSON array, and True if all are known to be their own keys."""
         try:
@@ -79,12 +85,13 @@ class ValueTexts:
         values: InternTable,
         parse: Callable[[list[str], InternPool, InternTable], list[int]],
         notations: Sequence[Notation],
+        pool: InternPool,
     ) -> None:
         self._values = values
         self._parse = parse
         self._pair_list_parsers = [PairListParser(notation) for notation in notations]
         self._openings = tuple({notation.opening for notation in notations})
-        self._pool = InternPool()
+        self._pool = pool
         self._cache: dict[str, int] = {}
 
     def code_all(self, texts: Sequence[str]) -> list[int]:

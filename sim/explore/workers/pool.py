@@ -9,13 +9,14 @@
 import importlib
 import multiprocessing
 import os
+import signal
+import threading
 from collections.abc import Callable
 from concurrent.futures import BrokenExecutor, Executor, Future, ProcessPoolExecutor, wait
 from difflib import get_close_matches
 from multiprocessing.context import BaseContext
 from typing import Protocol, TypeVar, cast
 
-from sim.explore.workers.processes import start_worker
 from sim.identity import CodeVersion, current_code_version
 from sim.world.own_names import ENGINE_PACKAGE
 
@@ -109,7 +110,7 @@ class _ProcessPool(WorkerPool):
 
     def _pool(self) -> Executor:
         self._unrelated_pids = {child.pid for child in multiprocessing.active_children()}
-        return ProcessPoolExecutor(self.workers, mp_context=self._context, initializer=start_worker)
+        return ProcessPoolExecutor(self.workers, mp_context=self._context, initializer=_start_worker)
 
     def close(self, *, wait: bool = True) -> None:
         """Shut the pool down. Without `wait`, terminate the workers, whose runs could take a long time."""
@@ -127,6 +128,18 @@ def _multiprocessing_context() -> BaseContext:
     context = multiprocessing.get_context("forkserver")
     context.set_forkserver_preload([f"{ENGINE_PACKAGE}.explore.workers.worker", f"{ENGINE_PACKAGE}.faults"])
     return context
+
+
+def _start_worker() -> None:
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    parent = multiprocessing.parent_process()
+    assert parent is not None, "a worker must have a parent process"
+
+    def end_with_parent() -> None:
+        parent.join()
+        os._exit(1)
+
+    threading.Thread(target=end_with_parent, daemon=True).start()
 
 
 class _DaskClient(Protocol):

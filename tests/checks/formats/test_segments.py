@@ -2,9 +2,10 @@
 
 import json
 import os
+import pickle
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import BrokenExecutor, Executor, Future
 from pathlib import Path
 from typing import Any
@@ -15,9 +16,10 @@ from benchmarks.history_files import MAKERS, lines
 from sim.checks.formats import FormatError, read_history, read_write, segments
 from sim.checks.formats.blocks import NeedsSlowPath
 from sim.checks.formats.bulk import read_in_bulk
+from sim.checks.formats.event_columns import EventColumns
 from sim.checks.formats.json_columns import read_json_columns
 from sim.checks.formats.pairing import ReadOptions
-from sim.explore.workers.processes import optional_workers
+from sim.explore.workers.optional import optional_workers
 from tests.checks.formats.test_bulk import ORDINARY, rows_of
 
 
@@ -29,10 +31,12 @@ class Immediate(Executor):
 
     def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
         future: Future[Any] = Future()
-        if self._error is None:
-            future.set_result(fn(*args, **kwargs))
-        else:
-            future.set_exception(self._error)
+        try:
+            if self._error is not None:
+                raise self._error
+            future.set_result(pickle.loads(pickle.dumps(fn(*args, **kwargs))))
+        except Exception as error:
+            future.set_exception(error)
         return future
 
 
@@ -67,6 +71,7 @@ def test_a_file_may_be_cut_anywhere(
     for size in (7, first_line_end, first_line_end + 1, first_line_end + 2, 300):
         monkeypatch.setattr(segments, "SEGMENT_BYTES", size)
         assert_read_alike(file, text)
+        assert_read_alike(file, text, Immediate())
 
 
 def test_values_that_differ_only_in_type_stay_apart(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -74,8 +79,23 @@ def test_values_that_differ_only_in_type_stay_apart(tmp_path: Path, monkeypatch:
     values = (1, True, 1.0, [1], [True], [1.0], "ü")
     events = [{"process": n, "type": "invoke", "f": "write", "value": value} for n, value in enumerate(values)]
     text = "".join(f"{json.dumps(event, ensure_ascii=False)}\n" for event in events)
-    assert_read_alike(saved(tmp_path, text), text)
-    assert read_in_bulk(saved(tmp_path, text), "json", ReadOptions())[0].values.needs_typed_comparison
+    assert_read_alike(saved(tmp_path, text), text, Immediate())
+    assert read_in_bulk(saved(tmp_path, text), "json", ReadOptions(), Immediate())[0].values.needs_typed_comparison
+
+
+@pytest.mark.parametrize("brackets", ["[]", ("#{", "}")])
+@pytest.mark.parametrize("executor", [None, Immediate()])
+def test_the_reads_of_a_large_set_share_their_elements(
+    brackets: Sequence[str], executor: Executor | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(segments, "SEGMENT_BYTES", 100)
+    text = "".join(
+        "{:process 0, :type :invoke, :f :read, :value nil}\n"
+        f"{{:process 0, :type :ok, :f :read, :value {' '.join(map(str, range(1_000, end))).join(brackets)}}}\n"
+        for end in (1_200, 1_300, 1_400)
+    )
+    reads: list[Any] = [op.result for op in read_in_bulk(saved(tmp_path, text), "jepsen", ReadOptions(), executor)[0]]
+    assert len({id(element) for read in reads for element in read}) == 400
 
 
 @pytest.mark.parametrize("executor", [Immediate(), Immediate(BrokenExecutor()), Unstartable()])
@@ -119,9 +139,9 @@ def test_unusual_lines_at_a_cut_get_the_result_of_the_general_reader(
     file = tmp_path / "history"
     file.write_bytes(b"".join(rows))
 
-    def outcome() -> object:
+    def outcome(executor: Executor | None = None) -> object:
         try:
-            return rows_of(read_history(file).history)
+            return rows_of(read_history(file, executor=executor).history)
         except FormatError as error:
             return str(error)
 
@@ -130,16 +150,16 @@ def test_unusual_lines_at_a_cut_get_the_result_of_the_general_reader(
     monkeypatch.setattr(read_write, "_START", 500)
     for count in range(4, 10):
         monkeypatch.setattr(segments, "SEGMENT_BYTES", sum(map(len, rows[:count])))
-        assert outcome() == expected
+        assert outcome() == outcome(Immediate()) == expected
 
 
 def test_a_file_that_changes_meanwhile_is_not_pieced_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(segments, "SEGMENT_BYTES", 1_000)
     file = saved(tmp_path, json_lines("bank", 50))
 
-    def parse_and_replace(text: str) -> Any:
+    def parse_and_replace(text: str, events: EventColumns | None) -> EventColumns:
         saved(tmp_path, json_lines("queue", 50))
-        return read_json_columns(text)
+        return read_json_columns(text, events)
 
     with pytest.raises(NeedsSlowPath):
         segments.read_segments(file, parse_and_replace, None)

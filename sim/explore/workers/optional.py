@@ -1,11 +1,7 @@
-"""Starts worker processes on this machine, so that they leave interrupts to their parent and end with it."""
+"""Worker processes for tasks that the caller can also do itself, such as parsing a part of a file."""
 
-import multiprocessing
-import os
 import pickle
-import signal
 import sys
-import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
@@ -23,32 +19,6 @@ while True:
     sys.stdout.buffer.flush()
 """
 """The program of an optional worker. Any exception ends it, and so does the end of its parent."""
-
-
-def start_worker() -> None:
-    """Prepare a new worker process. The parent handles interrupts for all workers."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    parent = multiprocessing.parent_process()
-    assert parent is not None, "a worker must have a parent process"
-
-    def end_with_parent() -> None:
-        parent.join()
-        os._exit(1)
-
-    threading.Thread(target=end_with_parent, daemon=True).start()
-
-
-@contextmanager
-def main_module_hidden() -> Iterator[None]:
-    """Hide `__main__` from multiprocessing, so that workers do not execute the caller's script again."""
-    main = sys.modules["__main__"]
-    hidden: dict[str, object] = {name: vars(main)[name] for name in ("__file__", "__spec__") if name in vars(main)}
-    for name in hidden:
-        setattr(main, name, None)
-    try:
-        yield
-    finally:
-        vars(main).update(hidden)
 
 
 class _PipedWorkers(ThreadPoolExecutor):
