@@ -95,9 +95,8 @@ class EventColumns:
             (self.values, later.values, ("value", "result")),
             (self.clients, later.clients, ("client",)),
         ):
-            codes = as_array(
-                [*table.merge(other, self.pool.compact), MISSING]
-            )  # the index MISSING selects the last item
+            # MISSING is -1, so as an index it selects the last item.
+            codes = as_array([*table.merge(other, self.pool.compact), MISSING])
             block |= {name: codes[block[name]] for name in names}
         self.extend(block)
 
