@@ -29,7 +29,7 @@ network:
 machines: {disk: gp3}
 workload:
   - {system: web, timeout: 3s, operations: [{at: 0s, client: c0, prepare: once}]}
-  - {system: web, clients: 4, rate: 10/s, mix: {create: 2, increment: 1, poll: 2}, timeout: 3s}
+  - {system: web, clients: 6, rate: 20/s, mix: {create: 2, batch: 1, delete: 1, increment: 1, poll: 3}, timeout: 3s}
 nemesis:
   start: 3s
   every: {exponential: 2s}
