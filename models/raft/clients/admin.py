@@ -36,11 +36,11 @@ def removable(system: System[Settings, Any]) -> tuple[str, ...]:
 
 
 def validate_key(verb: str, key: str, servers: Sequence[str]) -> Iterator[str]:
-    """Reject a list of voters with an unknown name. A single word, such as `any`, lets the operator draw them."""
-    if verb == "replace" and "," in key:
+    """Reject unknown voters. The other verbs draw a server for any unknown word, and scenarios rely on that."""
+    if verb == "replace" and key != "any":
         for name in _names_in(key):
             if name not in servers:
-                yield f"expected servers among {', '.join(servers)}, found {name!r}"
+                yield f"expected 'any' or servers among {', '.join(servers)}, found {name!r}"
 
 
 def _names_in(text: str) -> list[str]:

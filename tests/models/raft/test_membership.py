@@ -254,8 +254,9 @@ def test_4_3_a_new_leader_ends_the_joint_configuration_of_the_old_one():
     assert any(halves(changes[at].event.voters)[1] == one.event.voters for one in changes[at:])
 
 
-def test_4_3_a_misspelt_voter_is_an_error_and_not_a_draw():
-    typo = 'workload.1.operations=[{at: 2s, client: operator, replace: "n4,n5,n7"}]'
+@pytest.mark.parametrize("voters", ["n4,n5,n7", "n7"])
+def test_4_3_a_misspelt_voter_is_an_error_and_not_a_draw(voters):
+    typo = f'workload.1.operations=[{{at: 2s, client: operator, replace: "{voters}"}}]'
     with pytest.raises(ScenarioErrors, match=r"among n1, .*, n6, found 'n7'"):
         load(Path(__file__).parents[3] / "scenarios/raft/replace-voters.yaml", (typo,))
 
