@@ -11,6 +11,7 @@ import importlib
 import io
 import json
 import os
+import re
 import sys
 import time
 import traceback
@@ -116,8 +117,19 @@ def main(argv: Sequence[str] | None = None) -> int:
             _discard_stdout()
             print("sim: the result cannot be written: no space is left on the device", file=sys.stderr)
             return status.USAGE
-        print(f"sim: a bug in the engine: {type(error).__name__}: {error} (--traceback shows where)", file=sys.stderr)
+        print(f"sim: {_blame(error)}: {type(error).__name__}: {error} (--traceback shows where)", file=sys.stderr)
         return status.CRASHED
+
+
+def _blame(error: Exception) -> str:
+    """Return the last line of the user's code that led to the error, such as one in a model's `build`."""
+    root = os.path.dirname(os.path.dirname(__file__))
+    folders = (os.path.dirname(os.__file__), *(os.path.join(root, name) for name in ("sim", "models", "reports")))
+    for frame in reversed(traceback.extract_tb(error.__traceback__)):
+        is_ours = frame.filename.startswith(("<", *(folder + os.sep for folder in folders)))
+        if not is_ours and os.path.isabs(frame.filename) and not re.search(r"(site|dist)-packages", frame.filename):
+            return f"{frame.filename}:{frame.lineno} in {frame.name}"
+    return "a bug in the engine"
 
 
 @contextmanager

@@ -3,6 +3,7 @@
 import pytest
 
 from sim import Actor, Emitted, Event, Model, System
+from sim.cli import main
 from sim.execution.running import run
 from sim.explore.workers.worker import run_seed
 from sim.invariants import Invariant, sees
@@ -59,3 +60,19 @@ def test_no_check_is_named_if_none_had_failed() -> None:
     with pytest.raises(ModelCrash) as crash:
         run(scenario("end"), checks_enabled=False)
     assert "already failed" not in str(crash.value)
+
+
+def test_an_error_in_a_users_build_is_not_blamed_on_the_engine(tmp_path, capsys) -> None:
+    (tmp_path / "unbuilt.py").write_text("from sim import Model\nMODEL = Model('x', 'y', lambda system: 1 / 0)")
+    (tmp_path / "s.yaml").write_text(
+        "version: 1\nname: x\nduration: 1s\nsystems: {a: {model: 'unbuilt:MODEL', nodes: 1}}"
+    )
+    assert main(["run", str(tmp_path / "s.yaml")]) == 3
+    assert "unbuilt.py:2 in <lambda>: ZeroDivisionError" in capsys.readouterr().err
+
+
+def test_an_error_in_the_engine_is_blamed_on_it(tmp_path, capsys, monkeypatch) -> None:
+    monkeypatch.setattr("sim.execution.running.build_world", None)
+    (tmp_path / "s.yaml").write_text("version: 1\nname: x\nduration: 1s\nsystems: {a: {model: raft, nodes: 1}}")
+    assert main(["run", str(tmp_path / "s.yaml")]) == 3
+    assert "a bug in the engine: TypeError" in capsys.readouterr().err
