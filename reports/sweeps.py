@@ -204,7 +204,11 @@ def progress_line(progress: Progress) -> str:
     total = "" if progress.total is None else f" of {progress.total:,}"
     kinds = ", ".join(f"{count:,} {check}" for check, count in progress.failures_by_check)
     failed = f"  {progress.failed:,} failed ({kinds})" if progress.failed else ""
+    if progress.reruns:
+        return f"{progress.done:,}{total} runs{failed}  further run {progress.reruns} finds the faults that they need"
     left = ""
     if progress.total is not None and rate:
-        left = f"  {(progress.total - progress.done) / rate:.0f}s left"
-    return f"{progress.done:,}{total} runs  {rate:.1f}/s{failed}{left}"
+        left_s = (progress.total - progress.done) / rate
+        left = f"  {left_s:.0f}s left" if left_s < 120 else f"  {left_s / 60:.0f} min left"
+    speed = f"{1 / rate:.1f}s each" if 0 < rate < 1 else f"{rate:.1f}/s"
+    return f"{progress.done:,}{total} runs  {speed}{failed}{left}"

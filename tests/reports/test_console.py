@@ -15,8 +15,9 @@ from reports.console import LINES_MAX, console, elide_middle, show_run
 from reports.sweeps import progress_line, show_sweep
 from reports.tables import show_table
 from sim.cli import main
+from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.summary import summarise
-from sim.explore.sweeps.sweep import Progress
+from sim.explore.sweeps.sweep import Progress, sweep
 from tests.reports.stage import ROOT, stale, storm, swept
 
 STALE = str(ROOT / "scenarios/known_bugs/raft-stale-read.yaml")
@@ -140,3 +141,14 @@ def test_a_run_is_written_as_junit_with_a_test_case_for_each_check(tmp_path: Pat
     assert main(["run", STALE, "--no-save", "--junit", str(file)]) == 0
     assert ElementTree.parse(file).getroot()[0].get("failures") == "0", "it fails as it is expected to"
     assert main(["run", STALE, "--no-save", "--junit", str(tmp_path)]) == 4
+
+
+def test_the_progress_of_a_slow_sweep_is_in_seconds_a_run_and_in_minutes():
+    assert progress_line(Progress(10, 500, 0, 250.0, 10)) == "10 of 500 runs  25.0s each  204 min left"
+
+
+def test_the_progress_goes_on_while_a_sweep_finds_what_its_failures_need():
+    loaded, states = sim.load(STALE), []
+    seed = loaded.scenario.seed
+    sweep(SweepSpec(loaded, range(seed, seed + 1), find_needs=True), on_progress=states.append)
+    assert "further run 1 finds the faults that they need" in "\n".join(map(progress_line, states))

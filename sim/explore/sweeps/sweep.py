@@ -41,6 +41,8 @@ class Progress:
     """`done` without the runs that were reused from the results file."""
     failures_by_check: tuple[tuple[str, int], ...] = ()
     """The most frequent (check, count) pairs. Each failed run counts towards the check that failed first."""
+    reruns: int = 0
+    """The further runs so far that find the kinds of fault that the failures need. They follow the last seed."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -132,6 +134,7 @@ class SweepRunner:
         if spec.resume:
             self._reuse_saved_rows()
         self._reused = len(self._rows)
+        self._reruns = 0
 
     def _load_saved(self, results: ResultsFile) -> None:
         """Load the saved rows of the same scenario and code."""
@@ -203,8 +206,9 @@ class SweepRunner:
     def _find_needs(self, pool: WorkerPool) -> None:
         def rerun(case: SeededScenario) -> tuple[RunSummary, ...]:
             task = replace(self._task(), text=case.text, overrides=(), seeds=(case.seed,), collect_coverage=False)
-            result = pool.result_with_retries(pool.submit(run_task, task), run_task, task)
+            self._reruns += 1
             self._report_progress()
+            result = pool.result_with_retries(pool.submit(run_task, task), run_task, task)
             return () if result is None else result.rows
 
         spec, nemesis = self._spec, self._spec.loaded.scenario.nemesis
@@ -240,6 +244,7 @@ class SweepRunner:
                 elapsed_s=elapsed,
                 newly_run=ran,
                 failures_by_check=tuple(kinds.most_common(3)),
+                reruns=self._reruns,
             )
         )
 
