@@ -51,6 +51,14 @@ def test_a_notebook_runs_and_its_last_cell_answers(text: Path, kernel: KernelMan
     assert digest_of(notebook) == shown.metadata.seedstorm.small_run, f"stale: python -m notebooks {text.stem[:2]}"
 
 
+def test_outputs_are_stale_if_a_number_differs_and_not_if_a_word_does() -> None:
+    def digest(shown: str) -> str:
+        output = nbformat.v4.new_output("display_data", {"text/markdown": shown})
+        return digest_of(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(outputs=[output])]))
+
+    assert digest("p99 is 12 ms") == digest("p99 was 12 ms") != digest("p99 is 13 ms")
+
+
 @pytest.mark.parametrize("text", TEXTS, ids=[text.stem for text in TEXTS])
 def test_the_pair_is_in_sync_and_what_is_shown_was_made_by_it(text: Path) -> None:
     source, shown = jupytext.read(text), nbformat.read(text.with_suffix(".ipynb"), as_version=4)
