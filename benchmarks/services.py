@@ -7,12 +7,13 @@ from statistics import median
 from sim import load, run
 
 FOLDER = Path(__file__).parents[1] / "scenarios" / "services"
-SEEDS = range(1, 6)
+SEEDS = range(1, 11)
 
 
 def processor_seconds() -> float:
-    """Count this process and the programs that have ended. The Python clients' own time is left out."""
-    return sum(os.times()[:4])
+    """Count the whole machine, which must be idle otherwise. Python clients are not children that we wait for."""
+    user, nice, system = Path("/proc/stat").read_text("ascii").split()[1:4]
+    return (int(user) + int(nice) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
 def main() -> None:
