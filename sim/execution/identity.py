@@ -18,6 +18,8 @@ from pathlib import Path
 from sim.execution.imports import imported_by
 from sim.faults.call import Call
 from sim.model import find_model
+from sim.scenario.folders import add_import_paths, after_switch, folders_near
+from sim.scenario.loader import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, package_of, top_package
 
@@ -65,6 +67,12 @@ def user_modules_of(scenario: Scenario) -> tuple[str, ...]:
     return tuple(sorted(set(_referenced_modules(scenario))))
 
 
+def own_modules_of(loaded: LoadedScenario) -> tuple[str, ...]:
+    """Like `user_modules_of`, and make these names mean the modules near this scenario, whatever was loaded since."""
+    add_import_paths(folders_near(loaded.path))
+    return user_modules_of(loaded.scenario)
+
+
 def _referenced_modules(scenario: Scenario) -> Iterator[str]:
     for entry in scenario.systems.values():
         module, colon, _ = entry.model.partition(":")
@@ -95,6 +103,9 @@ def current_code_version(modules: tuple[str, ...] = ()) -> CodeVersion:
     packages = tuple(f"{name} {version}" for name, version in package_versions(modules).items())
     host = f"{socket.gethostname()} ({platform.system()})"
     return CodeVersion(platform.python_version(), packages, code_hash(modules), host)
+
+
+after_switch.append(current_code_version.cache_clear)
 
 
 def package_versions(modules: tuple[str, ...]) -> dict[str, str]:

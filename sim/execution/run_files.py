@@ -12,7 +12,7 @@ import msgspec
 
 from sim.checks.formats import write_history
 from sim.checks.formats.events import Fault
-from sim.execution.identity import code_hash, module_hashes, package_versions, user_modules_of
+from sim.execution.identity import code_hash, module_hashes, own_modules_of, package_versions
 from sim.execution.result import Run
 from sim.output.files import write_all_atomically
 from sim.scenario.loader import LoadedScenario
@@ -33,13 +33,13 @@ def versions(loaded: LoadedScenario | None = None) -> dict[str, str]:
         sim_version = version("seedstorm")
     except PackageNotFoundError:
         sim_version = "unknown"
-    modules = () if loaded is None else user_modules_of(loaded.scenario)
+    modules = () if loaded is None else own_modules_of(loaded)
     return {"sim": sim_version, "python": platform.python_version(), "code": code_hash(modules)}
 
 
 def source_versions(loaded: LoadedScenario) -> dict[str, dict[str, str]]:
     """Return the hashes of the user's modules and the versions of installed dependencies."""
-    modules = user_modules_of(loaded.scenario)
+    modules = own_modules_of(loaded)
     return {"modules": module_hashes(modules), "packages": package_versions(modules)}
 
 

@@ -24,6 +24,7 @@ from sim.execution.deploy import Deployment, build_world, deploy, roster
 from sim.execution.result import Counts, FiredFault, Run, SkippedFault, meets_expectation, worst_status
 from sim.scenario.choices import format_choices, with_seed_choices
 from sim.scenario.fault_injector import FaultInjector, Fired
+from sim.scenario.folders import add_import_paths, folders_near
 from sim.scenario.loader import LoadedScenario, load
 from sim.scenario.plan import draw_plan
 from sim.scenario.swarm import drawn_parameters, format_parameters, with_parameters
@@ -82,6 +83,7 @@ class Running:
         self, loaded: LoadedScenario, seed: int, *, keep_trace: bool | range, checks_enabled: bool = True
     ) -> None:
         self._started_s = _real_clock()
+        add_import_paths(folders_near(loaded.path))  # another project's scenario may have been loaded since
         self._user_overrides = loaded.overrides
         # Swarm testing: the seed chooses among the listed values of scenario settings, then of model parameters.
         self._loaded = loaded = with_seed_choices(loaded, seed)

@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from sim.checks.verdict import Verdict
-from sim.execution.identity import user_modules_of
+from sim.execution.identity import own_modules_of
 from sim.execution.result import Run
 from sim.execution.running import run
 from sim.explore.attribution import Attribution, attribute
@@ -131,7 +131,7 @@ def explain(
     Raises NothingToShrink if the seed passes. May also raise NotReproducible or PoolError.
     """
     kind, result = failure_of_seed(loaded, seed, check)
-    user_modules = user_modules_of(loaded.scenario)
+    user_modules = own_modules_of(loaded)
     pool = open_pool(executor, user_modules)
     case, attribution = case_of(loaded, seed), None
     try:

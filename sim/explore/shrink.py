@@ -7,7 +7,7 @@ reductions (passes), and repeats them until no pass changes anything.
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
-from sim.execution.identity import code_hash, current_code_version, user_modules_of
+from sim.execution.identity import code_hash, current_code_version, own_modules_of
 from sim.execution.result import Run
 from sim.execution.running import run
 from sim.explore.case import SeededScenario, case_of, time_ns_of, with_times_ns
@@ -57,7 +57,7 @@ def shrink(
 
     Raises NothingToShrink, NotReproducible or PoolError.
     """
-    user_modules = user_modules_of(loaded.scenario)
+    user_modules = own_modules_of(loaded)
     pool = open_pool(executor, user_modules)
     initial_version = current_code_version(user_modules)
     try:

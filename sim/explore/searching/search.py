@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
-from sim.execution.identity import current_code_version, user_modules_of
+from sim.execution.identity import current_code_version, own_modules_of
 from sim.explore.case import SeededScenario, case_of
 from sim.explore.failure import FailureKind
 from sim.explore.row import RunSummary, dead_worker_summary
@@ -64,7 +64,7 @@ def search(
 
     Raises ValueError for an unknown strategy, and StrategyNotApplicable if the strategy does not suit the scenario.
     """
-    user_modules = user_modules_of(loaded.scenario)
+    user_modules = own_modules_of(loaded)
     chosen = make_strategy(strategy, case_of(loaded, first_seed), first_seed)
     pool = open_pool(executor, user_modules)
     runner = _SearchRunner(chosen, pool, user_modules, import_paths, on_progress)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
-from sim.execution.identity import current_code_version, user_modules_of
+from sim.execution.identity import current_code_version, own_modules_of
 from sim.explore.row import RunSummary
 from sim.explore.statistics import ConfidenceInterval, wilson_interval
 from sim.explore.sweeps.spec import SweepSpec
@@ -167,7 +167,7 @@ def measure_sensitivity(
     points = latin_hypercube(axes, len(spec.seeds), spec.seeds[0])
     for point in _corners(axes):
         load_text(loaded.text, loaded.path, (*loaded.overrides, *overrides_of(axes, point)))  # validate early
-    user_modules = user_modules_of(loaded.scenario)
+    user_modules = own_modules_of(loaded)
     code_version = current_code_version(user_modules)
     tasks = [
         WorkerTask(
