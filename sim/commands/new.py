@@ -3,6 +3,9 @@
 import argparse
 import importlib.util
 import keyword
+import os
+import shlex
+from collections.abc import Iterable
 from pathlib import Path
 
 from sim.commands.program_templates import PROGRAM_SCENARIO, PROGRAM_TEMPLATE
@@ -11,6 +14,8 @@ from sim.commands.templates import MODEL_TEMPLATE, SCENARIO_TEMPLATE
 from sim.commands.usage import UsageError
 from sim.output import status
 from sim.scenario.folders import engine_seen_from
+
+_FILE_NAME_MAX = 255
 
 
 def options(parser: argparse.ArgumentParser) -> None:
@@ -26,8 +31,6 @@ def options(parser: argparse.ArgumentParser) -> None:
 def execute(arguments: argparse.Namespace) -> int:
     """Write NAME.py, NAME.yaml and what else the template has. Never overwrite an existing file."""
     name = arguments.name
-    if not name.isidentifier() or keyword.iskeyword(name):
-        raise UsageError(f"{name!r} cannot name a Python module; expected a word such as my_protocol")
     folder = Path(arguments.folder)
     model, scenario = MODEL_TEMPLATE, SCENARIO_TEMPLATE
     if arguments.program:
@@ -35,13 +38,7 @@ def execute(arguments: argparse.Namespace) -> int:
     texts = {folder / f"{name}.py": model, folder / f"{name}.yaml": scenario}
     if arguments.service:
         texts = {folder / file.replace("NAME", name): text for file, text in SERVICE_FILES.items()}
-    for path in texts:
-        if path.exists():
-            raise UsageError(f"{path} already exists")
-    if importlib.util.find_spec(name) is not None:
-        raise UsageError(
-            f"there is a Python module {name!r} already, which would be imported instead; choose another name"
-        )
+    _check_free(name, texts)
     engine = engine_seen_from(folder)  # `sim`, or `seedstorm.sim` if the user has a package named `sim`
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -53,5 +50,23 @@ def execute(arguments: argparse.Namespace) -> int:
         print(f"{path}  {path.stat().st_size:,} bytes")
     if arguments.service and not all(map(importlib.util.find_spec, SERVICE_LIBRARIES)):
         print("  First   pip install 'seedstorm[services]'")
-    print(f"  Run it  sim run {folder / f'{name}.yaml'}")
+    print(f"  Run it  sim run {shlex.quote(str(folder / f'{name}.yaml'))}")
     return status.PASS
+
+
+def _check_free(name: str, paths: Iterable[Path]) -> None:
+    if not name.isidentifier() or keyword.iskeyword(name):
+        raise UsageError(f"{name!r} cannot name a Python module; expected a word such as my_protocol")
+    if name.startswith("_") or name.lower() in ("null", "true", "false", "conftest"):
+        raise UsageError(f"{name!r} has a meaning of its own in Python or YAML; expected a word such as my_protocol")
+    for path in paths:
+        if len(os.fsencode(path.name)) > _FILE_NAME_MAX:
+            raise UsageError(f"the name has {len(name)} letters, too many for a file; choose a shorter one")
+        if os.path.lexists(path):
+            raise UsageError(f"{path} already exists")
+        if path.suffix == ".py" and os.path.exists(package := path.with_suffix("") / "__init__.py"):
+            raise UsageError(f"the package {package.parent} would be imported instead of {path}; choose another name")
+    if importlib.util.find_spec(name) is not None:
+        raise UsageError(
+            f"there is a Python module {name!r} already, which would be imported instead; choose another name"
+        )

@@ -44,3 +44,12 @@ def test_copies_of_old_segments_do_not_repeat_a_request(tmp_path: Path, monkeypa
     result = run(load("shelf.yaml", ("duration=4s", "settle=0s", "nemesis=", faults)))
     assert result.counts.duplicated
     assert result.verdict == "pass"
+
+
+@pytest.mark.parametrize("name", ["null", "__main__", "conftest", "x" * 250, "package", "link"], ids=lambda x: x[:9])
+def test_a_name_that_would_not_work_is_refused_before_anything_is_written(tmp_path: Path, name: str) -> None:
+    (tmp_path / "package").mkdir()
+    (tmp_path / "package/__init__.py").touch()
+    (tmp_path / "link_client.py").symlink_to("missing")
+    assert main(["new", "--service", name, "--folder", str(tmp_path)]) == 4
+    assert len(list(tmp_path.iterdir())) == 2
