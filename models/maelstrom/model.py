@@ -11,6 +11,7 @@ from models.maelstrom.topologies import topology
 from models.maelstrom.workloads import CLIENTS
 from sim import Model, System
 from sim.programs import (
+    Assertions,
     Body,
     BrokeProtocol,
     Cluster,
@@ -56,7 +57,12 @@ MODEL = Model(
     build=build,
     parameters=Settings,
     verbs={"draw": 1},  # the workload draws each operation; the argument names its random stream
-    checks={"workload": workload_check, "protocol": lambda _: Protocol(), "availability": Availability},
+    checks={
+        "workload": workload_check,
+        "protocol": lambda _: Protocol(),
+        "availability": Availability,
+        Assertions.name: lambda _: Assertions(),
+    },
     validate=_validate,
     events=(Initialized, BrokeProtocol, MalformedReply),
     first_server_number=0,

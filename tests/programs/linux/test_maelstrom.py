@@ -210,3 +210,10 @@ def test_a_bad_option_gets_one_sentence(maelstrom, options, sentence):
     status, result = maelstrom(options)
     assert status == 4
     assert sentence in result["error"]
+
+
+def test_an_assertion_of_a_node_is_judged(maelstrom):
+    line = json.dumps({"antithesis_assert": {"assert_type": "always", "message": "m", "hit": True, "condition": False}})
+    script = f"{INIT_OK}echo '{line}' > $ANTITHESIS_SDK_LOCAL_OUTPUT; sleep 99"
+    _, result = maelstrom("-w echo --bin node --node-count 1 --time-limit 1", script)
+    assert "'m' fails on n0" in failures(result)["assertions"]
