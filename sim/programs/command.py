@@ -25,6 +25,7 @@ _SERVERS = "/srv"  # where it sees what `make servers` has unpacked
 _STANDARD_PATH = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/sbin", "/sbin")
 _PACKAGE_PATH = ("/usr/bin", "/usr/sbin", "/usr/lib/postgresql/*/bin")
 _SYMLINKS_MAX = 40
+_SHELLS = ("sh", "bash", "dash")
 _SOURCE_SUFFIXES = (".py", ".js", ".mjs", ".cjs", ".rb", ".php", ".lua", ".sh", ".sql", ".jar", ".class", ".conf")
 _OWN_FOLDERS = re.compile(r"/(|app|etc|run|tmp|var|var/run|var/tmp|dev|dev/shm|(data|proc|sys)(/.*)?)")
 """The paths at which a node has something of its own, so that no mount would show."""
@@ -168,8 +169,29 @@ def install(command: Command, folders: Sequence[str]) -> Installation:
         mounts |= {Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _interpreter(real)}
     paths = [*programs.values(), *(os.path.realpath(programs[name]) for name in command.helpers)]
     own_folders = [folder for folder in map(os.path.dirname, reversed(paths)) if folder not in _STANDARD_PATH]
+    if _shell_needs_this_python(command.arguments, folder):
+        mounts |= {
+            Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _prefixes(sys.executable)
+        }
+        own_folders.insert(0, os.path.dirname(sys.executable))
     environment["PATH"] = ":".join(dict.fromkeys((*own_folders, *_STANDARD_PATH)))
     return Installation(programs, tuple(sorted(mounts)), environment, folder)
+
+
+def _shell_needs_this_python(arguments: Sequence[str], folder: str) -> bool:
+    """Whether a shell script names a program beside this Python, as in `python manage.py migrate && exec gunicorn`."""
+    tools, script = os.path.dirname(sys.executable), ""
+    if tools in _STANDARD_PATH:
+        return False
+    if os.path.basename(arguments[0]) in _SHELLS:
+        script = next((word for word in arguments[1:] if not word.startswith("-")), "")
+        path = os.path.join(folder, script.removeprefix(APP + "/"))
+    else:
+        path = find_program(arguments[0], [folder]) or ""
+    with suppress(OSError), open(path, "rb") as file:
+        if script or re.match(rb"#!.*\b(ba|da)?sh\b", file.readline(256)):
+            script = file.read().decode(errors="replace")
+    return not set(re.findall(r"(?<![\w./-])[\w.-]+", script)).isdisjoint(os.listdir(tools))
 
 
 def input_files(command: Command, folders: Sequence[str]) -> Iterator[str]:

@@ -1,9 +1,12 @@
 """The usual web servers and database libraries run unmodified, with several workers, against the real PostgreSQL."""
 
+import os
+import sys
+
 import pytest
 
 from tests.programs.linux.running import needs_linux
-from tests.programs.services.running import needs_servers, system, verdict
+from tests.programs.services.running import lines, needs_servers, system, verdict
 
 pytestmark = [needs_linux, needs_servers]
 
@@ -117,3 +120,11 @@ def test_a_node_finds_current_bytecode_for_modules_that_the_host_never_compiled(
         project.write(lib=f"VALUE = {value}")
         assert [line for _, _, line in project.run(systems={"s": program}).printed] == [f"{value} True 0"]
     assert not (project.folder / "__pycache__").exists()
+
+
+@pytest.mark.parametrize("command", [["sh", "-c", "cd /tmp && command -v python"], "./start", "sh /app/start"])
+def test_a_shell_finds_the_programs_beside_this_python(project, command):
+    (project.folder / "start").write_text("#!/bin/sh\ncommand -v python\n")
+    (project.folder / "start").chmod(0o755)
+    result = project.run(systems={"s": system(command=command, supervisor="never")})
+    assert lines(result) == [os.path.join(os.path.dirname(sys.executable), "python")]
