@@ -4,6 +4,7 @@ import ast
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from difflib import get_close_matches
 from functools import lru_cache
 from importlib.machinery import PathFinder
 from importlib.util import find_spec, resolve_name
@@ -27,6 +28,10 @@ class ClientClass(NamedTuple):
     """Whether it has `__getattr__` or a base that the source does not show, and neither `verify` nor a `draw_`."""
     assigned: frozenset[str]
     """The names that it assigns to, which may be methods too."""
+    is_complete: bool
+    """Whether the source shows all its methods."""
+    misspelt: str
+    """A message about a `verify` or `draw_` that would never be called because of its name, if there is one."""
 
 
 def read_client_class(entry_point: str) -> ClientClass:
@@ -48,8 +53,22 @@ def read_client_class(entry_point: str) -> ClientClass:
         if isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Store)
     )
     has_hooks = verifies or any(f"draw_{verb}" in methods for verb in verbs)
-    may_have_more = (None in classes or "__getattr__" in methods) and not has_hooks
-    return ClientClass(verbs, verifies, "verify" in methods and not verifies, may_have_more, assigned)
+    is_complete = None not in classes and "__getattr__" not in methods
+    misspelt = next(_misspelt_hooks(methods, {*methods, *assigned}), "") if is_complete else ""
+    has_helper_verify, may_have_more = "verify" in methods and not verifies, not (is_complete or has_hooks)
+    return ClientClass(verbs, verifies, has_helper_verify, may_have_more, assigned, is_complete, misspelt)
+
+
+def _misspelt_hooks(methods: Mapping[str, _Function], names: set[str]) -> Iterator[str]:
+    used = {node.attr for method in methods.values() for node in ast.walk(method) if isinstance(node, ast.Attribute)}
+    undrawn = [name for name in methods if not name.startswith((*_HOOKS, *_NOT_VERBS)) and f"draw_{name}" not in names]
+    for name in [name for name in methods if name not in used and not name.startswith("_")]:
+        if name.startswith("draw_") and name.removeprefix("draw_") not in names:
+            for verb in get_close_matches(name.removeprefix("draw_"), undrawn):
+                yield f"its method `{name}` would never be called; did you mean `draw_{verb}`?"
+        is_like_verify = "verify" in name or get_close_matches(name.lower(), ["verify"])
+        if is_like_verify and "verify" not in names and _parameters(methods[name]) == ["history"]:
+            yield f"its method `{name}` would not get the history; did you mean `verify`?"
 
 
 def client_verbs(entry_point: str, usual: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
@@ -57,6 +76,8 @@ def client_verbs(entry_point: str, usual: Mapping[str, int]) -> tuple[Mapping[st
     found = read_client_class(entry_point)
     own = found.verbs
     may_be_usual = {*own, *found.assigned} >= usual.keys() or found.may_have_more
+    if own and found.is_complete and usual.keys().isdisjoint({*own, *found.assigned}):
+        return own, own
     return usual if not own or (usual and may_be_usual) else own, {**own, **usual}
 
 

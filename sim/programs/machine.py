@@ -77,6 +77,7 @@ class Machine:
         self._accepted: set[tuple[ConnectionKey, int]] = set()
         """The connections that were ever accepted. It stands in for TCP's initial sequence numbers, so it survives."""
         self._reset_tables()
+        self.world.before_fingerprint.append(lambda: self.process.end_line() if self.process else None)
         self.system_calls: dict[str, Callable[..., Any]] = {
             "bind": self.bind,
             "listen": self.listen,
@@ -119,6 +120,7 @@ class Machine:
         """Handle a crash. If `mode` is "keep", only the process is killed. Every other mode is a power cut."""
         process, self.process = self.process, None
         if process is not None:
+            process.end_line()
             process.kill()
         if mode == "keep":
             if self.node.disk_if_created is not None:

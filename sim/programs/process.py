@@ -70,6 +70,8 @@ class Process(Supervised):
         script, node = self.config.script, self._node
         if script is not None and node.system not in node._world.epilogues:
             found = read_client_class(self.config.program)
+            if found.misspelt:
+                raise self._abort_error(found.misspelt)
             node._world.epilogues[node.system] = verify_on(node, script.timeout_ns) if found.verifies else iter(())
             if found.has_helper_verify:
                 node._world.notes["verify"] = f"{self.config.program}.verify takes no `history`, so it is no check"
@@ -77,6 +79,7 @@ class Process(Supervised):
 
     def start_verifying(self) -> None:
         """Replace the client's process with one that calls `verify`."""
+        self.end_line()
         self.kill()
         self.machine.close_all()
         self._wait_timer.cancel()
@@ -109,6 +112,7 @@ class Process(Supervised):
             "sync": self._storage.sync,
             "call": self._record_call,
             "return": self._record_return,
+            "raised": self._note_error,
             "next operation": self._schedule_operation,
             "print": self._print,
             "debugger": partial(serve_debugger, node),
@@ -146,6 +150,7 @@ class Process(Supervised):
         return {
             "role": "server" if config.script is None else "verify" if self._is_verifying else "client",
             "history": self._history() if self._is_verifying else (),
+            "verbs": self._verbs_of_all_clients() if self._is_verifying else (),
             "verifies": config.script is not None and read_client_class(config.program).verifies,
             "draw_seed": self._node._world.stream("programs", "arguments").word(),
             "program": config.program,
@@ -244,7 +249,8 @@ class Process(Supervised):
         if self._is_verifying:
             self.kill()
             self.machine.close_all()
-            self.has_verified = True
+            if not self.has_verified:
+                self._record_verified("error", location, f"it did not finish: {message or f'exit status {code}'}", [])
             return
         if self._never_blocked and self._node.incarnation == 1:
             prefix = f"{location}: " if location else ""
@@ -264,8 +270,25 @@ class Process(Supervised):
         operation = self._operations.pop(operation_id)
         if outcome == "ok":
             operation.ok(result)
+            self._node._world.notes.pop(f"errors of {self._node.system} {operation._row.f}", None)
         else:
             getattr(operation, outcome)()
+
+    def _note_error(self, verb: str, error: str, is_assert: bool) -> None:
+        """Point to mistakes in a client, which otherwise show only as unknown outcomes."""
+        world, system = self._node._world, self._node.system
+        if is_assert:
+            advice = "that is an unknown outcome, and a violation only in `verify`"
+            world.notes.setdefault(f"asserts of {system} {verb}", f"{verb} raised {error}; {advice}")
+            return
+        subject, rows = f"errors of {system} {verb}", world.operations.rows
+        if subject not in world.notes and not any(row.f == verb and row.outcome == "ok" for row in rows):
+            world.notes[subject] = f"{verb} never succeeded; it first raised {error}"
+
+    def _verbs_of_all_clients(self) -> list[str]:
+        actors = [node.actor for node in self._node._world.nodes.values() if node.is_client]
+        programs = {actor.config.program for actor in actors if isinstance(actor, Process)}
+        return sorted({verb for program in programs for verb in read_client_class(program).verbs})
 
     def _history(self) -> list[tuple[object, ...]]:
         return [

@@ -24,6 +24,12 @@ START_UNIX_NS = 1_767_225_600 * SECOND
 
 Supervisor = Literal["on-failure", "always", "never"]
 _READY_POLL_INTERVAL = 20 * MS
+_STRAY_BYTES = {0: "", **{0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}}
+
+
+def decode_output(line: bytes) -> str:
+    """Read UTF-8, and any other byte as Windows-1252. NUL is left out as on a terminal, so UTF-16 shows too."""
+    return line.decode(errors="surrogateescape").translate(_STRAY_BYTES)
 
 
 def _packet_handler(kind: Any) -> Callable[["Supervised", str, Message], None]:
@@ -46,7 +52,7 @@ class Supervised(Actor):
         self._program, self._supervisor, self._depends_on = program, supervisor, depends_on
         self._pending_events: list[tuple[Any, ...]] = []
         self._resume_pending = self._running = self._sigterm_sent = self.has_started = False
-        self._partial_line = ""
+        self._partial_line = b""
         self._partial_assertions: dict[int, bytes] = {}  # by process
         self._refusals: set[RefusedCall] = set()
 
@@ -115,6 +121,7 @@ class Supervised(Actor):
 
     def _after_exit(self, code: int, message: str, location: str = "") -> None:
         """Record an exit, and apply the restart policy."""
+        self.end_line()
         self.kill()
         self.machine.close_all()
         if code or not self._node.is_client:
@@ -151,12 +158,22 @@ class Supervised(Actor):
             if event is not None:
                 self.emit(event, at_once=True)
 
-    def _print(self, text: str) -> None:
-        node = self._node
-        *lines, self._partial_line = (self._partial_line + text).split("\n")
-        node._world.printed += [(node._world.now, self.name, line) for line in lines]
-        for observer in node._world.output_observers:
+    def _print(self, data: bytes) -> None:
+        *whole, self._partial_line = (self._partial_line + data).split(b"\n")
+        lines = self._keep_lines(whole)
+        for observer in self._node._world.output_observers:
             for line in lines:
                 observer(self.name, line)
+
+    def end_line(self) -> None:
+        """Keep a last line that has no newline, when the program or the run ends. It triggers no fault."""
+        rest, self._partial_line = self._partial_line, b""
+        if decode_output(rest):
+            self._keep_lines([rest])
+
+    def _keep_lines(self, encoded: Sequence[bytes]) -> list[str]:
+        world, lines = self._node._world, list(map(decode_output, encoded))
+        world.printed += [(world.now, self.name, line) for line in lines]
         if ECHO_OUTPUT:
-            sys.stderr.writelines(f"{node._world.now / 1e9:.6f} {self.name}| {line}\n" for line in lines)
+            sys.stderr.writelines(f"{world.now / 1e9:.6f} {self.name}| {line}\n" for line in lines)
+        return lines

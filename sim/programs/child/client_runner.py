@@ -17,9 +17,11 @@ from sim.programs.child.descriptors import READ, OpenFile, allocate_fd, wait_unt
 from sim.programs.child.diagnostics import abort_if_unsupported, format_error
 from sim.programs.child.endpoints import event_receiver_by_handle, next_handle
 from sim.programs.child.entry_points import load_entry_point
-from sim.programs.child.locations import short_path
+from sim.programs.child.locations import error_location, short_path
 from sim.programs.child.scheduler import SECOND, scheduler
 from sim.programs.operations import operation
+
+_ERROR_MAX = 200
 
 
 def run_client(entry_point: str, timeout_ns: int, seed: int) -> None:
@@ -217,10 +219,14 @@ def _record_failure(op: operation, client: Any, verb: str, key: object, error: E
     After an unknown outcome it must be, because it might still receive the late reply.
     """
     abort_if_unsupported(error)  # stops the run if the client used a feature that is not simulated
-    if isinstance(error, getattr(client, "refused", ())):  # the exceptions that the client declares as "no effect"
+    refused = getattr(client, "refused", ())  # the exceptions that the client declares as "no effect"
+    if isinstance(error, tuple(refused) if isinstance(refused, (list, set)) else refused):
         op.fail()
         return False
     op.unknown()
+    place, text = error_location(error), format_error(error).partition("\n")[0][:_ERROR_MAX]
+    text = f"{text} at {place}" if place else text
+    scheduler.simulator.post("raised", verb, text.encode(errors="replace").decode(), isinstance(error, AssertionError))
     print(f"{verb if key is None else f'{verb} {key}'} unknown: {type(error).__name__}: {error}")
     return True
 
@@ -230,8 +236,13 @@ def _noop() -> None: ...
 
 def _to_plain(result: Any, verb: str) -> Any:
     """Convert a result to plain values for the history. Any other type aborts the run."""
-    if result is None or isinstance(result, (str, int, float, bytes)):
+    if isinstance(result, int) and not -(2**63) <= result < 2**64:
+        scheduler.simulator.abort_run(f"{verb} returned an int of over 64 bits; return it as text")
+    if result is None or isinstance(result, bool):
         return result
+    for convert in (str.__str__, int.__int__, float.__float__, bytes.__bytes__):  # also for subclasses, such as enums
+        with suppress(TypeError):
+            return convert(result)
     if isinstance(result, (list, tuple)):
         return tuple(_to_plain(item, verb) for item in result)
     if isinstance(result, dict):

@@ -109,7 +109,7 @@ def _write(fd: int, data: Any, offset: int | None = None) -> int:
 
 def _write_stream(fd: int, file: OpenFile, data: bytes) -> int:
     if isinstance(file, descriptors.Console):
-        scheduler.simulator.post("print", data.decode("utf-8", "replace"))
+        scheduler.simulator.post("print", bytes(data))
         return len(data)
     if isinstance(file, PipeEndpoint) and file.is_pipe and len(data) <= _PIPE_BUF:  # such a write is atomic
         if not file.blocking and file.send_space < len(data):

@@ -77,12 +77,14 @@ def _run_program(startup: dict[str, Any]) -> None:
                 raise BadEntryPoint("the source does not show its method `verify`; define that in the class itself")
             run_client(startup["program"], startup["timeout"], startup["draw_seed"])
         elif startup["role"] == "verify":
-            run_verify(startup["program"], startup["history"])
+            run_verify(startup["program"], startup["history"], startup["verbs"])
         else:
             run_server(startup["program"])
     except SystemExit as stop:
         code = stop.code if isinstance(stop.code, int) else int(stop.code is not None)
         message = "" if stop.code is None or isinstance(stop.code, int) else str(stop.code)
+        if message:
+            scheduler.simulator.post("print", f"{message}\n".encode(errors="backslashreplace"))
     except BaseException as error:
         abort_if_unsupported(error)
         code, message, location = 1, format_error(error), error_location(error)

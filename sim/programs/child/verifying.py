@@ -3,14 +3,16 @@
 import ast
 import asyncio
 import builtins
+import gc
 import inspect
 import re
 import reprlib
+import threading
 import traceback
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from importlib.machinery import SourceFileLoader
 from types import CodeType
-from typing import Any, NamedTuple
+from typing import Any, ClassVar, NamedTuple
 
 from sim.programs.child.diagnostics import abort_if_unsupported, format_error
 from sim.programs.child.entry_points import load_entry_point
@@ -40,6 +42,9 @@ class Operation(NamedTuple):
 class History(list[Operation]):
     """All operations in the order of their calls. Each method selects by outcome, and by verb if one is given."""
 
+    verbs: ClassVar[Sequence[str]] = ()
+    client_class: ClassVar[object] = None  # it may have verbs that its source does not show
+
     def ok(self, verb: str = "") -> list[Operation]:
         """Return the operations that were acknowledged."""
         return [op for op in self.of(verb) if op.outcome == "ok"]
@@ -53,22 +58,22 @@ class History(list[Operation]):
         return [op for op in self.of(verb) if op.outcome == "unknown"]
 
     def of(self, verb: str = "") -> list[Operation]:
-        return [op for op in self if verb in ("", op.verb)]
+        selected = [op for op in self if verb in ("", op.verb)]
+        if verb and not selected and verb not in self.verbs and not hasattr(self.client_class, verb):
+            known = sorted({*self.verbs, *(op.verb for op in self)})
+            raise ValueError(f"no client has the verb {verb!r}; there are {', '.join(known)}")
+        return selected
 
 
-def run_verify(entry_point: str, rows: Sequence[Sequence[Any]]) -> None:
+def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[str]) -> None:
     _explain_assertions(entry_point.partition(":")[0].partition(".")[0])
     history = History(Operation(*row) for row in rows)
+    _watch_tasks()
     try:
         client_class = load_entry_point(entry_point)
-
-        async def verify() -> None:
-            await client_class().verify(history)
-
-        if inspect.iscoroutinefunction(client_class.verify):
-            asyncio.run(verify())
-        else:
-            client_class().verify(history)
+        History.verbs, History.client_class = verbs, client_class
+        result = _call_verify(client_class, history)
+        _raise_lost_failure()
     except BaseException as error:
         if (failure := _failed_assert(error)) is not None:
             statement, *values = getattr(failure, "explanation", ["an assertion fails"])
@@ -81,13 +86,53 @@ def run_verify(entry_point: str, rows: Sequence[Sequence[Any]]) -> None:
         scheduler.simulator.post("verified", "error", _place(error), text, ())
     else:
         count = _Assert.passed
-        if count:
+        if count and result is False:
+            scheduler.simulator.post("verified", "error", "", "it returned False; expected `assert` statements", ())
+        elif count:
             scheduler.simulator.post("verified", "pass", "", f"{count:,} assertion{'s' * (count > 1)} held", ())
         else:
-            scheduler.simulator.post("verified", "error", "", "it ran no `assert` statement", ())
+            scheduler.simulator.post("verified", "error", "", "it ran no `assert` statement that held", ())
 
 
-def _failed_assert(error: BaseException) -> AssertionError | None:
+def _call_verify(client_class: Any, history: History) -> object:
+    def call() -> Any:
+        client = client_class()
+        _Assert.passed = 0  # those of the import and the constructor say nothing about the run
+        return client.verify(history)
+
+    async def wait(pending: Awaitable[object] | None) -> object:
+        return await (pending or call())
+
+    if inspect.iscoroutinefunction(client_class.verify):
+        return asyncio.run(wait(None))
+    result = call()
+    return asyncio.run(wait(result)) if inspect.isawaitable(result) else result  # as behind a decorator
+
+
+def _watch_tasks() -> None:
+    """Collect the failed assertions of tasks that nothing awaited."""
+    report = asyncio.BaseEventLoop.default_exception_handler
+
+    def on_error(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
+        _Assert.of_lost_tasks += filter(None, [_failed_assert(context.get("exception"))])
+        report(loop, context)
+
+    asyncio.BaseEventLoop.default_exception_handler = on_error  # type: ignore[method-assign,assignment]
+
+
+def _raise_lost_failure() -> None:
+    """Raise an assertion that has ended a task or a thread, and that nothing has looked at."""
+    if _Assert.failed:
+        gc.collect()  # a task reports its error when it is freed
+    for error in _Assert.of_lost_tasks:
+        raise error
+    for error in _Assert.of_threads:
+        assert error.__traceback__ is not None
+        if error.__traceback__.tb_frame.f_globals["__name__"] in ("threading", "concurrent.futures.thread"):
+            raise error
+
+
+def _failed_assert(error: BaseException | None) -> AssertionError | None:
     """Look into groups too, as a TaskGroup raises them."""
     if isinstance(error, BaseExceptionGroup):
         return next(filter(None, map(_failed_assert, error.exceptions)), None)
@@ -111,11 +156,15 @@ def _plain(text: str) -> str:
 class _Assert:
     """One execution of an `assert` statement, which collects the values of its parts."""
 
-    passed = 0
+    passed = failed = 0
+    of_threads: ClassVar[list[AssertionError]] = []
+    of_lost_tasks: ClassVar[list[AssertionError]] = []
 
     def __init__(self, statement: str) -> None:
         self._statement = statement
         self._values: dict[str, object] = {}
+
+    def held(self) -> None:
         _Assert.passed += 1
 
     def note(self, source: str, value: object) -> object:
@@ -126,18 +175,29 @@ class _Assert:
         error = AssertionError(*message)
         lines = [f"{source} = {_brief.repr(value)}" for source, value in self._values.items()]
         vars(error)["explanation"] = [_plain(line) for line in (self._statement, *lines)]
+        _Assert.failed += 1
+        if threading.current_thread() is not threading.main_thread():
+            _Assert.of_threads.append(error)
         return error
 
 
 class _Rewriter(ast.NodeTransformer):
     """Rewrites `assert` statements, as pytest does. Each part is still evaluated once, and in the same order."""
 
+    def __init__(self, path: str) -> None:
+        self._path = path
+
     def visit_Assert(self, node: ast.Assert) -> list[ast.stmt]:
+        if isinstance(node.test, ast.Tuple) and node.test.elts:
+            raise SyntaxError(
+                "an `assert` of a tuple is always true; remove the parentheses", (self._path, node.lineno, 0, "")
+            )
         begin = ast.Call(ast.Name(_HELPER, ast.Load()), [ast.Constant(f"assert {ast.unparse(node.test)}")], [])
         failure = ast.Raise(_call("error", *filter(None, [node.msg])))
         statements: list[ast.stmt] = [
             ast.Assign([ast.Name(_VALUES, ast.Store())], begin),
             ast.If(ast.UnaryOp(ast.Not(), _with_notes(node.test)), [ast.copy_location(failure, node)], []),
+            ast.Expr(_call("held")),
             ast.Delete([ast.Name(_VALUES, ast.Del())]),
         ]
         return [ast.copy_location(statement, node) for statement in statements]
@@ -172,7 +232,7 @@ def _explain_assertions(package: str) -> None:
         path = loader.get_filename(name)
         if is_library_file(path) and name.partition(".")[0] != package:
             return get_code(loader, name)
-        tree = _Rewriter().visit(ast.parse(loader.get_data(path), path))
+        tree = _Rewriter(path).visit(ast.parse(loader.get_data(path), path))
         code: CodeType = compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True)
         return code
 

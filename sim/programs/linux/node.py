@@ -1,6 +1,5 @@
 """The actor that runs a Linux program. It connects a `Kernel` with its node's clock, disk, sockets and trace."""
 
-import codecs
 import hashlib
 import os
 import re
@@ -27,7 +26,7 @@ from sim.programs.linux.root_fs import DATA, USER_NAME, build_root
 from sim.programs.linux.vfs import Attributes, Directory, VNode
 from sim.programs.linux.x86_64.build import Unavailable
 from sim.programs.machine import Machine
-from sim.programs.supervised import START_UNIX_NS, Supervised
+from sim.programs.supervised import START_UNIX_NS, Supervised, decode_output
 from sim.world.units import MS, SECOND, format_ns
 from sim.world.world import World
 
@@ -85,7 +84,6 @@ class LinuxProcess(Supervised):
         self._last_lines: deque[str] = deque(maxlen=_LAST_LINES)
         self._command, self._folders, self._expand = command, folders, expand
         self._kernel: Kernel | None = None
-        self._decode = codecs.getincrementaldecoder("utf-8")("replace").decode
         self._has_listened = False
         self._is_ready_at_start = command.ready is None
 
@@ -269,7 +267,7 @@ class LinuxProcess(Supervised):
     def on_output(self, data: bytes) -> None:
         printed = self._node._world.printed
         count = len(printed)
-        self._print(self._decode(data))
+        self._print(data)
         ready, leader = self._command.ready, self._command.leader
         lines = [line for _, _, line in printed[count:]]
         for line in filter(None, map(str.strip, lines)):
@@ -278,7 +276,8 @@ class LinuxProcess(Supervised):
             if leader is not None and any(re.search(pattern, line) for pattern in leader):
                 self.leader_since = self._node._world.now if re.search(leader[0], line) else None
         if not self.machine.ready:
-            self.machine.ready = isinstance(ready, str) and any(ready in line for line in (*lines, self._partial_line))
+            lines.append(decode_output(self._partial_line))
+            self.machine.ready = isinstance(ready, str) and any(ready in line for line in lines)
             self._note_readiness()
 
     def on_listen(self, port: int) -> None:

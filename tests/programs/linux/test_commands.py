@@ -232,7 +232,7 @@ def test_depends_on_waits_through_a_python_program_and_for_a_simulated_model(tmp
         "db": _system("sleep 1; echo db; printf open; sleep 9", ready="open"),
         "raft": {"model": "raft", "nodes": 1},
     }
-    assert [line for _, _, line in _run(systems, tmp_path / "x.yaml").printed] == ["db", "web"]
+    assert [line for _, _, line in _run(systems, tmp_path / "x.yaml").printed] == ["db", "web", "open"]
 
 
 def test_a_rolling_restart_does_not_leave_its_signal_for_a_program_that_has_not_started() -> None:

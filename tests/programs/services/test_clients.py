@@ -206,3 +206,67 @@ def test_a_verb_gets_the_arguments_that_it_can_take(project):
     assert {(op.f, op.outcome) for op in run_client(project, body).history.ops} == {(verb, "ok") for verb in "abcde"}
     with pytest.raises(Exception, match=r"store.py:7: a takes \(x, y, z\); expected .* draw_a"):
         run_client(project, ["def a(self, x, y, z): pass"])
+
+
+FAILS = "lambda: self._same(1, 2)"
+BUYER = ["def buy(self): pass", "def _same(self, a, b): assert a == b", "async def _later(self): self._same(1, 2)"]
+
+
+@pytest.mark.parametrize(
+    ("body", "status", "detail"),
+    [
+        ("assert history; history.ok('byu')", "unknown", "no client has the verb 'byu'; there are buy"),
+        ("assert not history.failed('buy')", "pass", "1 assertion held"),
+        ("assert history; return False", "unknown", "returned False"),
+        ("assert (not history, 'a message')", "unknown", "of a tuple is always true"),
+        ("with contextlib.suppress(OSError): assert open('missing')", "unknown", "ran no `assert`"),
+        ("with contextlib.suppress(AssertionError): assert not history", "unknown", "ran no `assert`"),
+        ("os._exit(3)", "unknown", "did not finish: exit status 3"),
+        (f"assert history; t = threading.Thread(target={FAILS}); t.start(); t.join()", "fail", "assert a == b"),
+        (f"with Pool() as pool: assert pool.submit({FAILS})", "fail", "assert a == b"),
+        (f"assert history\n         try: Pool().submit({FAILS}).result()\n         except: pass", "pass", "1 a"),
+        ("assert asyncio.create_task(self._later()); await asyncio.sleep(1)", "fail", "assert a == b"),
+        ("return self._later()", "fail", "assert a == b"),
+    ],
+)  # fmt: skip
+def test_a_mistake_in_verify_is_no_pass(project, body, status, detail):
+    imports = "import asyncio, contextlib, os, threading; from concurrent.futures import ThreadPoolExecutor as Pool"
+    verify = f"{'async ' * ('await' in body)}def verify(self, history):"
+    found = verdict(run_client(project, [*BUYER, "assert True", verify, f" {imports}", f" {body}"]), "verify")
+    assert found.status == status
+    assert detail in found.detail
+
+
+@pytest.mark.parametrize(
+    ("method", "meant"), [("def verfy(self, history): pass", "verify"), ("def draw_byu(self): pass", "draw_buy")]
+)
+def test_a_misspelt_hook_ends_the_run(project, method, meant):
+    with pytest.raises(Exception, match=f"did you mean `{meant}`"):
+        run_client(project, [*BUYER, method])
+
+
+def test_a_verb_of_the_data_type_is_refused_if_the_client_has_none(project):
+    with pytest.raises(ScenarioErrors, match="no operation 'get'"):
+        run_client(project, BUYER, mix={"get": 1, "buy": 1})
+
+
+def test_the_notes_point_to_mistakes_in_verbs(project):
+    body = [
+        "calls = []", "def sell(self): return nmae", "def count(self): assert False",
+        "def buy(self): self.calls.append(1); return self.calls[1]",
+    ]  # fmt: skip
+    assert sorted(run_client(project, body).notes) == [
+        "count raised AssertionError at store.py:9; that is an unknown outcome, and a violation only in `verify`",
+        "sell never succeeded; it first raised NameError: name 'nmae' is not defined at store.py:8",
+    ]  # fmt: skip
+
+
+def test_enums_are_recorded_as_plain_values_and_refused_may_be_a_list(project):
+    body = [
+        "import http", "refused = [KeyError]", "def sell(self): raise KeyError",
+        "def buy(self): return self.http.HTTPStatus.OK, self.http.HTTPMethod.GET, True",
+    ]  # fmt: skip
+    found = {(op.outcome, repr(op.result)) for op in run_client(project, body).history.ops}
+    assert found == {("ok", "(200, 'GET', True)"), ("fail", "None")}
+    with pytest.raises(Exception, match="buy returned an int of over 64 bits"):
+        run_client(project, ["def buy(self): return 2**64"])

@@ -176,3 +176,62 @@ def test_the_seed_chooses_among_the_workers():
     script = "for n in 1 2; do (sleep 2 || echo $n) 2>&- & done; wait"
     runs = [on_node(["sh", "-c", script], seed=seed, faults=[{"at": "1s", "kill": {}}]) for seed in range(6)]
     assert {tuple(lines(result)) for result in runs} == {("1",), ("2",)}
+
+
+WRITER = """
+    import os, sys, time
+
+    def main():
+        time.sleep(0.1)
+        for piece in %r:
+            os.write(1, piece)
+        %s
+
+    if __name__ == "__main__":
+        main()
+"""
+
+
+@BOTH
+def test_a_line_is_found_in_pieces_and_in_other_encodings(project, program):
+    pieces = [b"1 l\xc3", b"\xa4uft\n", "2 läuft\n".encode("cp1252"), "3 läuft\n".encode("utf-16-le")]
+    project.write(counter=WRITER % (pieces, "time.sleep(9)"))
+    faults = [{"after": {"output": "3 läuft"}, "for": "1ms", "pause": {}}]
+    result = project.run(systems={"s": system(**program)}, faults=faults)
+    assert (lines(result), len(result.fired)) == (["1 läuft", "2 läuft", "3 läuft"], 1)
+
+
+@pytest.mark.parametrize(
+    ("pieces", "then", "faults"),
+    [
+        ([b"PANIC"], "time.sleep(9)", []),
+        ([b"PANIC"], "time.sleep(9)", [{"at": "1s", "crash": {}}]),
+        ([b"PANIC"], "return", []),
+        ([], "sys.exit('PANIC')", []),
+    ],
+)
+def test_the_last_words_of_a_program_are_checked(project, pieces, then, faults):
+    project.write(counter=WRITER % (pieces, then))
+    result = project.run(systems={"s": system(main="counter:main")}, faults=faults, checks=[{"never-prints": "PANIC"}])
+    assert verdict(result, "never-prints").status == "fail"
+
+
+SDK_OUTPUT = {  # of Go, Rust, and Java without its instrumentor
+    '{"antithesis_assert":{"location":{"class":"main","function":"main","file":"/src/main.go","begin_line'
+    '":7,"begin_column":0},"details":{"i":5,"s":"é}"},"assert_type":"always","display_type":"Always","mes'
+    'sage":"not five","id":"not five","hit":true,"must_hit":true,"condition":false}}': "main.go:7",
+    '{"antithesis_assert":{"assert_type":"always","condition":false,"details":{"i":5,"s":"é}"},"display_t'
+    'ype":"Always","hit":true,"id":"not five","location":{"begin_column":3,"begin_line":7,"class":"rs_pro'
+    'be","file":"src/main.rs","function":"rs_probe::main::{{closure}}::{{closure}}"},"message":"not five"'
+    ',"must_hit":true}}': "main.rs:7",
+    '{"antithesis_assert":{"assert_type":"always","display_type":"Always","condition":false,"message":"no'
+    't five","location":{"class":"class","function":"function","file":"file","begin_line":0,"begin_column'
+    '":0},"hit":true,"must_hit":true,"id":"not five","details":{"i":5,"s":"é}"}}}': "",
+}
+
+
+@pytest.mark.parametrize("text", SDK_OUTPUT, ids=["go", "rust", "java"])
+def test_the_output_of_the_other_sdks_is_read(text):
+    event = parse_line(text.encode())
+    assert (event.kind, event.message, event.holds, json.loads(event.details)["i"]) == ("always", "not five", False, 5)
+    assert event.place == SDK_OUTPUT[text]
