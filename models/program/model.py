@@ -144,15 +144,19 @@ def validate(parameters: Parameters, servers: int, spec: str = "kv") -> Iterator
             yield name, f"expected module:name, found {entry_point!r}"
         elif entry_point and importlib.util.find_spec(package) is None:
             yield name, f"there is no module {package!r} on the path; run from its directory, or install it"
-        elif entry_point and name == "client" and _has_misspelt_verify(entry_point):
-            yield name, "its method `verify` would never be called; expected `def verify(self, history)`"
+        elif entry_point and name == "client" and (problem := _misspelt_hook(entry_point)):
+            yield name, problem
 
 
-def _has_misspelt_verify(client: str) -> bool:
-    """The client of a data type may have a helper of that name. In any other, it is meant to be the check."""
+def _misspelt_hook(client: str) -> str:
+    """The client of a data type may have helpers with such names. In any other, they are meant to be hooks."""
     found = read_client_class(client)
     usual = {verb for model in (MODEL, QUEUE, SET, LISTS, LOCK) for verb in model.verbs}
-    return found.has_helper_verify and not found.may_have_more and usual.isdisjoint({*found.verbs, *found.assigned})
+    if found.may_have_more or not usual.isdisjoint({*found.verbs, *found.assigned}):
+        return ""
+    if found.has_helper_verify:
+        return "its method `verify` would never be called; expected `def verify(self, history)`"
+    return found.misspelt
 
 
 MODEL = Model(

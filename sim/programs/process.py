@@ -71,7 +71,7 @@ class Process(Supervised):
         if script is not None and node.system not in node._world.epilogues:
             found = read_client_class(self.config.program)
             if found.misspelt:
-                raise self._abort_error(found.misspelt)
+                node._world.notes["hooks"] = f"{self.config.program}: {found.misspelt}"
             node._world.epilogues[node.system] = verify_on(node, script.timeout_ns) if found.verifies else iter(())
             if found.has_helper_verify:
                 node._world.notes["verify"] = f"{self.config.program}.verify takes no `history`, so it is no check"

@@ -240,9 +240,14 @@ def test_a_mistake_in_verify_is_no_pass(project, body, status, detail):
 @pytest.mark.parametrize(
     ("method", "meant"), [("def verfy(self, history): pass", "verify"), ("def draw_byu(self): pass", "draw_buy")]
 )
-def test_a_misspelt_hook_ends_the_run(project, method, meant):
-    with pytest.raises(Exception, match=f"did you mean `{meant}`"):
+def test_a_misspelt_hook_is_refused(project, method, meant):
+    with pytest.raises(ScenarioErrors, match=f"did you mean `{meant}`"):
         run_client(project, [*BUYER, method])
+
+
+def test_the_client_of_a_data_type_may_have_a_helper_that_looks_like_a_hook(project):
+    body = ["def get(self, key): pass", "def put(self, key, value): pass", "def verify_log(self, history): pass"]
+    assert "`verify_log` would not get the history" in " ".join(run_client(project, body).notes)
 
 
 def test_a_verb_of_the_data_type_is_refused_if_the_client_has_none(project):
