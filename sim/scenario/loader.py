@@ -1,6 +1,7 @@
 """Loads and validates a scenario, the YAML file that describes a simulation. All errors are reported together."""
 
 import json
+import sys
 import warnings
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -19,7 +20,7 @@ from sim.scenario.cross_checks import cross_check
 from sim.scenario.emitted import unknown_events
 from sim.scenario.error_messages import suggest_fault, validation_problems
 from sim.scenario.errors import Problem, ScenarioErrors
-from sim.scenario.folders import add_import_paths, folders_near, local_or_bundled
+from sim.scenario.folders import add_import_paths, after_switch, folders_near, local_or_bundled
 from sim.scenario.overrides import apply_overrides
 from sim.scenario.schema import (
     WHEN_KEYS,
@@ -104,6 +105,17 @@ def load_text(text: str, file: str = "<text>", overrides: tuple[str, ...] = ()) 
     if overrides:
         OldNameReplacer(document, file).rename_all()
     return LoadedScenario(_Validator(document, file).scenario(), text, file, overrides)
+
+
+def _register_current_faults() -> None:
+    """A module that returns is not executed again, so it cannot register its faults in place of their namesakes."""
+    for verb, kind in FAULTS.items():
+        current = getattr(sys.modules.get(kind.__module__), kind.__qualname__, kind)
+        if getattr(current, "verb", None) == verb:
+            FAULTS[verb] = current
+
+
+after_switch.append(_register_current_faults)
 
 
 class _Validator:

@@ -1,11 +1,17 @@
 """Projects whose modules have the same names can be run in one process, in any order."""
 
+import shutil
 import subprocess
 import sys
 
 import pytest
 
 from sim import load, run, sweep
+from sim.explore.traces.records import type_names_of
+from sim.faults import FAULTS
+from sim.model import find_model
+from sim.scenario import folders
+from sim.world.crash_site import ModelCrash
 
 MODEL = """
 from sim import Actor, Model
@@ -70,3 +76,89 @@ def test_it_holds_when_pytest_has_put_both_folders_first_on_the_path(tmp_path):
         (path.parent / f"test_{name}.py").write_text(test)
     done = subprocess.run([sys.executable, "-m", "pytest"], cwd=tmp_path, capture_output=True, text=True, check=False)
     assert "2 passed" in done.stdout, done.stdout
+
+
+@pytest.fixture(autouse=True)
+def forget_the_projects():
+    path, modules = [*sys.path], {*sys.modules}
+    yield
+    sys.path[:] = path
+    for name in [name for name in sys.modules.keys() - modules if name.startswith("twin")]:
+        del sys.modules[name]
+    find_model.cache_clear()
+
+
+def word_of(scenario):
+    return run(scenario).printed[0][2]
+
+
+@pytest.mark.parametrize("leave", [shutil.rmtree, lambda folder: sys.path.remove(str(folder))], ids=["deleted", "off"])
+def test_a_project_that_is_gone_leaves_no_modules_behind(tmp_path, leave):
+    run(project(tmp_path / "first", "model"))
+    leave(tmp_path / "first")
+    assert word_of(project(tmp_path / "second", "model")) == "second"
+
+
+@pytest.mark.parametrize("spelling", ["link", "app/twin_parts/.."])
+def test_another_spelling_of_a_folder_is_the_same_project(tmp_path, monkeypatch, spelling):
+    path = project(tmp_path / "app", "model")
+    (tmp_path / "link").symlink_to("app")
+    sys.path.insert(0, f"{tmp_path}/{spelling}")
+    monkeypatch.setattr("twin.WORD", "patched")
+    assert word_of(path) == "patched"
+
+
+@pytest.mark.parametrize("source", ["src", "."])
+@pytest.mark.parametrize(
+    "files", [["twin/test_it.py"], ["__init__.py", "twin/__init__.py"], ["__init__.py", "twin.py"]]
+)
+def test_tests_that_mirror_the_source_do_not_replace_it(tmp_path, monkeypatch, source, files):
+    folder, tests = tmp_path / "app" / source, tmp_path / "app" / "tests"
+    path = project(folder, "model")
+    for file in files:
+        (tests / file).parent.mkdir(parents=True, exist_ok=True)
+        (tests / file).touch()
+    monkeypatch.chdir(tmp_path / "app")
+    sys.path.insert(0, str(folder))
+    monkeypatch.setattr("twin.WORD", "patched")
+    assert word_of(path.rename(tests / "s.yaml")) == "patched"
+
+
+def test_an_editable_install_keeps_its_precedence(tmp_path, monkeypatch):
+    paths = [project(tmp_path / name, "model") for name in ("installed", "other")]
+    (tmp_path / "editable.pth").write_text(f"# a comment\n{tmp_path / 'installed'}\n")
+    monkeypatch.setattr("site.getsitepackages", lambda: [str(tmp_path)])
+    monkeypatch.setattr(folders, "_installed_folders", folders._installed_folders.__wrapped__)
+    sys.path.append(str(tmp_path / "installed"))
+    assert [word_of(path) for path in paths] == ["installed", "installed"]
+
+
+def test_the_working_directory_of_a_notebook_gives_way_too(tmp_path, monkeypatch):
+    outer, inner = project(tmp_path / "outer", "model"), project(tmp_path / "outer" / "inner", "model")
+    monkeypatch.chdir(outer.parent)
+    sys.path.insert(0, "")
+    assert [word_of(path) for path in (outer, inner, outer)] == ["outer", "inner", "outer"]
+
+
+def test_the_real_clock_is_forbidden_in_each_project(tmp_path):
+    paths = [project(tmp_path / name, "model") for name in ("first", "second")]
+    (tmp_path / "second" / "twin.py").write_text("from time import time" + MODEL.replace("(WORD)", "(time())"))
+    run(paths[0])
+    run(paths[0])  # now nothing more is imported, so both projects have the same count of modules
+    with pytest.raises(ModelCrash, match="time"):
+        run(paths[1])
+
+
+def test_each_project_has_its_own_faults_and_messages(tmp_path, monkeypatch):
+    monkeypatch.setitem(FAULTS, "twin-pause", None)
+    del FAULTS["twin-pause"]
+    paths = [project(tmp_path / name, "model") for name in ("first", "second")]
+    for path in paths:
+        (path.parent / "twin.py").write_text(
+            f"{MODEL}\nfrom sim import Message\nfrom sim.faults.pause import Pause\n"
+            f"class Own(Pause):\n    verb = 'twin-pause'\nclass TwinPing(Message):\n    {path.parent.name}: int"
+        )
+    for path in (*paths, paths[0]):
+        scenario = load(path).scenario
+        assert FAULTS["twin-pause"] is sys.modules["twin"].Own
+        assert type_names_of(scenario).fields_of(["TwinPing", 1]) == (path.parent.name,)

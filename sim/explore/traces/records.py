@@ -290,9 +290,10 @@ def field_names_of(payload: Sequence[Any]) -> tuple[str, ...]:
 
 
 def _type_names(packages: tuple[str, ...]) -> TypeNames:
-    def priority(kind: Any) -> tuple[int, str, tuple[str, ...]]:
+    def priority(kind: Any) -> tuple[int, str, bool, tuple[str, ...]]:
         ranks = [index for index, package in enumerate(packages) if kind.__module__.startswith(package)]
-        return min(ranks, default=len(packages)), short_name(kind.__module__), kind.__struct_fields__
+        is_replaced = getattr(sys.modules.get(kind.__module__), kind.__name__, None) is not kind
+        return min(ranks, default=len(packages)), short_name(kind.__module__), is_replaced, kind.__struct_fields__
 
     by_name: dict[str, list[Any]] = {}
     for kind in sorted(message_and_event_types(), key=priority):
