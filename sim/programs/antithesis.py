@@ -75,8 +75,8 @@ def parse_line(line: bytes) -> Asserted | RefusedCall | None:
         kind, holds = ("sometimes", True) if found.must_hit else ("always", False)
     location = found.location or _Location()
     place = f"{os.path.basename(location.file)}:{location.begin_line}" if location.begin_line else ""
-    details = json.dumps(found.details)[:_DETAILS_MAX] if found.details else ""
-    message = found.message.encode(errors="backslashreplace").decode()
+    details = json.dumps(found.details, ensure_ascii=False)[:_DETAILS_MAX] if found.details else ""
+    message, details = (text.encode(errors="backslashreplace").decode() for text in (found.message, details))
     return Asserted(kind, message, holds if found.hit else None, place, details)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from glob import glob
+from itertools import pairwise
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -169,7 +170,7 @@ def install(command: Command, folders: Sequence[str]) -> Installation:
         mounts |= {Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _interpreter(real)}
     paths = [*programs.values(), *(os.path.realpath(programs[name]) for name in command.helpers)]
     own_folders = [folder for folder in map(os.path.dirname, reversed(paths)) if folder not in _STANDARD_PATH]
-    if _shell_needs_this_python(command.arguments, folder):
+    if any(_shell_needs_this_python(line, folder) for line in (command.arguments, command.setup) if line):
         mounts |= {
             Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _prefixes(sys.executable)
         }
@@ -184,7 +185,7 @@ def _shell_needs_this_python(arguments: Sequence[str], folder: str) -> bool:
     if tools in _STANDARD_PATH:
         return False
     if os.path.basename(arguments[0]) in _SHELLS:
-        script = next((word for word in arguments[1:] if not word.startswith("-")), "")
+        script = next((word for last, word in pairwise(arguments) if not _is_shell_option(last, word)), "")
         path = os.path.join(folder, script.removeprefix(APP + "/"))
     else:
         path = find_program(arguments[0], [folder]) or ""
@@ -192,6 +193,10 @@ def _shell_needs_this_python(arguments: Sequence[str], folder: str) -> bool:
         if script or re.match(rb"#!.*\b(ba|da)?sh\b", file.readline(256)):
             script = file.read().decode(errors="replace")
     return not set(re.findall(r"(?<![\w./-])[\w.-]+", script)).isdisjoint(os.listdir(tools))
+
+
+def _is_shell_option(previous: str, word: str) -> bool:
+    return word.startswith(("-", "+")) or re.fullmatch(r"[-+]\w*[oO]", previous) is not None  # as in `-euo pipefail`
 
 
 def input_files(command: Command, folders: Sequence[str]) -> Iterator[str]:

@@ -17,6 +17,7 @@ from sim.programs.child.descriptors import READ, OpenFile, allocate_fd, wait_unt
 from sim.programs.child.diagnostics import abort_if_unsupported, format_error
 from sim.programs.child.endpoints import event_receiver_by_handle, next_handle
 from sim.programs.child.entry_points import load_entry_point
+from sim.programs.child.history_values import to_plain
 from sim.programs.child.locations import error_location, short_path
 from sim.programs.child.scheduler import SECOND, scheduler
 from sim.programs.operations import operation
@@ -85,7 +86,7 @@ async def _run_async(client_class: type, timeout: float, seed: int) -> None:
             try:
                 async with asyncio.timeout(timeout):
                     result = call()
-                    op.ok(_to_plain(await result if inspect.isawaitable(result) else result, verb))
+                    op.ok(to_plain(await result if inspect.isawaitable(result) else result, verb))
             except Exception as error:
                 needs_new_client = _record_failure(op, client, verb, key, error)
                 if needs_new_client:
@@ -103,7 +104,7 @@ def _run_blocking(client_class: type, timeout: float, seed: int) -> None:
         verb, key, arg, call = _prepare(client, seed, *step)
         with operation(verb, key=key, arg=arg) as op:
             try:
-                op.ok(_to_plain(_call_with_timeout(timeout, call), verb))
+                op.ok(to_plain(_call_with_timeout(timeout, call), verb))
             except Exception as error:
                 needs_new_client = _record_failure(op, client, verb, key, error)
                 if needs_new_client:
@@ -118,7 +119,7 @@ def _prepare(
     """Return the verb, key and argument that the history records for a step of the workload, and the call."""
     if hasattr(client, f"draw_{verb}"):
         key, drawn = _draw(client, seed, verb, key, arg)
-        return verb, key, _to_plain(drawn, f"draw_{verb}"), partial(getattr(client, verb), **drawn)
+        return verb, key, to_plain(drawn, f"draw_{verb}"), partial(getattr(client, verb), **drawn)
     if inspect.ismethod(getattr(client, verb, None)) and not inspect.signature(getattr(client, verb)).parameters:
         return verb, None, None, getattr(client, verb)
     verb, key, arg = _fit_signature(type(client), verb, key, arg)
@@ -232,23 +233,3 @@ def _record_failure(op: operation, client: Any, verb: str, key: object, error: E
 
 
 def _noop() -> None: ...
-
-
-def _to_plain(result: Any, verb: str) -> Any:
-    """Convert a result to plain values for the history. Any other type aborts the run."""
-    if isinstance(result, int) and not -(2**63) <= result < 2**64:
-        scheduler.simulator.abort_run(f"{verb} returned an int of over 64 bits; return it as text")
-    if result is None or isinstance(result, bool):
-        return result
-    for convert in (str.__str__, int.__int__, float.__float__, bytes.__bytes__):  # also for subclasses, such as enums
-        with suppress(TypeError):
-            return convert(result)
-    if isinstance(result, (list, tuple)):
-        return tuple(_to_plain(item, verb) for item in result)
-    if isinstance(result, dict):
-        return {str(key): _to_plain(value, verb) for key, value in result.items()}
-    scheduler.simulator.abort_run(
-        f"{verb} returned a {type(result).__name__}, which cannot be recorded in the history; "
-        "return None, text, bytes, numbers, or lists and dicts of these"
-    )
-    return None

@@ -24,6 +24,7 @@ from sim.programs.child.client_runner import has_verify, run_client
 from sim.programs.child.diagnostics import BadEntryPoint, abort_if_unsupported, format_error
 from sim.programs.child.entry_points import definition_location, load_entry_point, run_server
 from sim.programs.child.files import flush_open_files
+from sim.programs.child.history_values import record_operation
 from sim.programs.child.host import _signal, posix
 from sim.programs.child.ipc import NoConnection, SimulatorConnection
 from sim.programs.child.locations import error_location, frame_location, is_library_file
@@ -55,7 +56,7 @@ def run_child(fd: int) -> NoReturn:
     os.environ.clear()
     os.environ.update(startup["environment"])
     sys.argv = [startup["program"], *startup["arguments"]]
-    operations.recorder = simulator.post  # sends client operations to the simulator's history
+    operations.recorder = record_operation
     _signal.signal(_signal.SIGUSR1, partial(_report_busy_loop, simulator))
     if startup["role"] == "probe":  # this child only finds out which libraries to preload
         sys.breakpointhook = lambda *_, **__: None

@@ -7,9 +7,11 @@ import gc
 import inspect
 import re
 import reprlib
+import sys
 import threading
 import traceback
 from collections.abc import Awaitable, Sequence
+from concurrent.futures import Future
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 from typing import Any, ClassVar, NamedTuple
@@ -69,6 +71,7 @@ def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[
     _explain_assertions(entry_point.partition(":")[0].partition(".")[0])
     history = History(Operation(*row) for row in rows)
     _watch_tasks()
+    _watch_futures()
     try:
         client_class = load_entry_point(entry_point)
         History.verbs, History.client_class = verbs, client_class
@@ -120,15 +123,28 @@ def _watch_tasks() -> None:
     asyncio.BaseEventLoop.default_exception_handler = on_error  # type: ignore[method-assign,assignment]
 
 
+def _watch_futures() -> None:
+    """Forget a failed assertion that somebody takes from a thread's future. It is theirs to raise."""
+    exception = Future.exception
+
+    def taken(future: Future[object], timeout: float | None = None) -> BaseException | None:
+        error = exception(future, timeout)
+        if sys._getframe(1).f_globals.get("__name__") != Future.__module__:  # `wait` only peeks
+            _Assert.of_threads.pop(id(error), None)
+        return error
+
+    Future.exception = taken  # type: ignore[method-assign,assignment]
+
+
 def _raise_lost_failure() -> None:
     """Raise an assertion that has ended a task or a thread, and that nothing has looked at."""
     if _Assert.failed:
         gc.collect()  # a task reports its error when it is freed
     for error in _Assert.of_lost_tasks:
         raise error
-    for error in _Assert.of_threads:
-        assert error.__traceback__ is not None
-        if error.__traceback__.tb_frame.f_globals["__name__"] in ("threading", "concurrent.futures.thread"):
+    for error in _Assert.of_threads.values():
+        caught_in = error.__traceback__ and error.__traceback__.tb_frame.f_globals.get("__name__")
+        if caught_in in ("threading", "concurrent.futures.thread"):
             raise error
 
 
@@ -157,7 +173,7 @@ class _Assert:
     """One execution of an `assert` statement, which collects the values of its parts."""
 
     passed = failed = 0
-    of_threads: ClassVar[list[AssertionError]] = []
+    of_threads: ClassVar[dict[int, AssertionError]] = {}  # by id
     of_lost_tasks: ClassVar[list[AssertionError]] = []
 
     def __init__(self, statement: str) -> None:
@@ -177,7 +193,7 @@ class _Assert:
         vars(error)["explanation"] = [_plain(line) for line in (self._statement, *lines)]
         _Assert.failed += 1
         if threading.current_thread() is not threading.main_thread():
-            _Assert.of_threads.append(error)
+            _Assert.of_threads[id(error)] = error
         return error
 
 

@@ -209,6 +209,7 @@ def test_a_verb_gets_the_arguments_that_it_can_take(project):
 
 
 FAILS = "lambda: self._same(1, 2)"
+IN_EXECUTOR = f"asyncio.get_running_loop().run_in_executor(None, {FAILS})"
 BUYER = ["def buy(self): pass", "def _same(self, a, b): assert a == b", "async def _later(self): self._same(1, 2)"]
 
 
@@ -225,6 +226,11 @@ BUYER = ["def buy(self): pass", "def _same(self, a, b): assert a == b", "async d
         (f"assert history; t = threading.Thread(target={FAILS}); t.start(); t.join()", "fail", "assert a == b"),
         (f"with Pool() as pool: assert pool.submit({FAILS})", "fail", "assert a == b"),
         (f"assert history\n         try: Pool().submit({FAILS}).result()\n         except: pass", "pass", "1 a"),
+        (f"assert Pool().submit({FAILS}).exception()", "pass", "1 a"),
+        (f"import concurrent.futures as c; assert c.wait([Pool().submit({FAILS})], None, c.FIRST_EXCEPTION)", "fail",
+         "assert a == b"),
+        (f"assert await asyncio.gather({IN_EXECUTOR}, return_exceptions=True)", "pass", "1 a"),
+        (f"assert {IN_EXECUTOR}; await asyncio.sleep(1)", "fail", "assert a == b"),
         ("assert asyncio.create_task(self._later()); await asyncio.sleep(1)", "fail", "assert a == b"),
         ("return self._later()", "fail", "assert a == b"),
     ],
@@ -275,3 +281,37 @@ def test_enums_are_recorded_as_plain_values_and_refused_may_be_a_list(project):
     assert found == {("ok", "(200, 'GET', True)"), ("fail", "None")}
     with pytest.raises(Exception, match="buy returned an int of over 64 bits"):
         run_client(project, ["def buy(self): return 2**64"])
+
+
+def test_a_base_from_the_standard_library_may_have_the_verbs_of_the_data_type(project):
+    text = "import abc, xmlrpc.client\nclass A(%s):\n def ping(self): pass"
+    project.write(remote=text % "xmlrpc.client.ServerProxy", abstract=text % "abc.ABC")
+    project.load(systems={"s": {"model": "raft", "nodes": 1}})
+    assert client_verbs("remote:A", {"get": 0}) == ({"get": 0}, {"ping": 0, "get": 0})
+    assert client_verbs("abstract:A", {"get": 0}) == ({"ping": 0}, {"ping": 0})
+
+
+OWN_LOAD = """
+    import collections, http, time, sim
+
+    def main():
+        time.sleep(0.1)
+        with sim.operation("put", key=http.HTTPMethod.GET, arg=%s) as op:
+            op.ok(collections.namedtuple("Reply", "status")(http.HTTPStatus.OK))
+        time.sleep(9)
+"""
+
+
+def test_a_server_may_record_enums_lists_and_dicts(project):
+    project.write(own_load=OWN_LOAD % "{1: [http.HTTPStatus.OK, True]}")
+    (op,) = project.run(systems={"s": system(main="own_load:main")}).history.ops
+    assert repr((op.key, op.arg, op.result)) == "('GET', {'1': (200, True)}, (200,))"
+
+
+@pytest.mark.parametrize(
+    ("arg", "found"), [("[2**64]", "an int of over 64 bits"), ("object()", "a value of type object")]
+)
+def test_a_server_is_told_what_cannot_be_recorded(project, arg, found):
+    project.write(own_load=OWN_LOAD.replace("http.HTTPMethod.GET", "1").replace("op.ok", "str") % arg)
+    with pytest.raises(Exception, match=f"own_load.py:5: sim.operation got {found}"):
+        project.run(systems={"s": system(main="own_load:main")})

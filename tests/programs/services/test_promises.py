@@ -235,3 +235,5 @@ def test_the_output_of_the_other_sdks_is_read(text):
     event = parse_line(text.encode())
     assert (event.kind, event.message, event.holds, json.loads(event.details)["i"]) == ("always", "not five", False, 5)
     assert event.place == SDK_OUTPUT[text]
+    assert "é" in event.details
+    assert "\\ud800" in parse_line(text.replace("é", "\\ud800").encode()).details

@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from sim.programs.command import Command, install
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, needs_servers, system, verdict
 
@@ -128,3 +129,11 @@ def test_a_shell_finds_the_programs_beside_this_python(project, command):
     (project.folder / "start").chmod(0o755)
     result = project.run(systems={"s": system(command=command, supervisor="never")})
     assert lines(result) == [os.path.join(os.path.dirname(sys.executable), "python")]
+
+
+@pytest.mark.parametrize(
+    "command",
+    [Command(["bash", "-euo", "pipefail", "-c", "python -V"]), Command(["sleep"], setup=["sh", "-c", "python -V"])],
+)
+def test_so_does_a_shell_with_options_and_one_in_setup(tmp_path, command):
+    assert os.path.dirname(sys.executable) in install(command, [str(tmp_path)]).environment["PATH"].split(":")
