@@ -124,7 +124,8 @@ def main(argv: Sequence[str] | None = None) -> int:
 def _blame(error: Exception) -> str:
     """Return the last line of the user's code that led to the error, such as one in a model's `build`."""
     root = os.path.dirname(os.path.dirname(__file__))
-    folders = (os.path.dirname(os.__file__), *(os.path.join(root, name) for name in ("sim", "models", "reports")))
+    packages = ("sim", "models", "reports", "seedstorm")
+    folders = (os.path.dirname(os.__file__), *(os.path.join(root, name) for name in packages))
     for frame in reversed(traceback.extract_tb(error.__traceback__)):
         is_ours = frame.filename.startswith(("<", *(folder + os.sep for folder in folders)))
         if not is_ours and os.path.isabs(frame.filename) and not re.search(r"(site|dist)-packages", frame.filename):

@@ -2,8 +2,9 @@
 
 import pytest
 
+from seedstorm import second_names
 from sim import Actor, Emitted, Event, Model, System
-from sim.cli import main
+from sim.cli import _blame, main
 from sim.execution.running import run
 from sim.explore.workers.worker import run_seed
 from sim.invariants import Invariant, sees
@@ -76,3 +77,9 @@ def test_an_error_in_the_engine_is_blamed_on_it(tmp_path, capsys, monkeypatch) -
     (tmp_path / "s.yaml").write_text("version: 1\nname: x\nduration: 1s\nsystems: {a: {model: raft, nodes: 1}}")
     assert main(["run", str(tmp_path / "s.yaml")]) == 3
     assert "a bug in the engine: TypeError" in capsys.readouterr().err
+
+
+def test_the_import_hook_is_part_of_the_engine() -> None:
+    with pytest.raises(TypeError) as raised:
+        second_names.find("a", "b", None, None, None)
+    assert _blame(raised.value.with_traceback(raised.tb.tb_next)) == "a bug in the engine"
