@@ -120,7 +120,8 @@ def _is_project(folder: str) -> bool:
 def _installed_folders() -> set[str]:
     """Return the folders that always keep their precedence. Editable installs name theirs in `.pth` files."""
     sites = [*site.getsitepackages(), site.getusersitepackages()]
-    found = [_ROOT, os.path.dirname(os.__file__), *sites, *filter(None, os.getenv("PYTHONPATH", "").split(os.pathsep))]
+    found: list[str | Path] = [_ROOT, os.path.dirname(os.__file__), *sites]
+    found += filter(None, os.getenv("PYTHONPATH", "").split(os.pathsep))
     for file in (file for folder in sites for file in Path(folder).glob("*.pth")):
         with suppress(OSError):
             found += [file.parent / line for line in file.read_text(errors="replace").splitlines() if line]
