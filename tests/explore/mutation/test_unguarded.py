@@ -254,6 +254,7 @@ def test_a_module_that_is_replaced_may_fail_to_load() -> None:
     def broken(name: str, path: str) -> None:
         raise SyntaxError(f"{name} of {path}")
 
+    __import__("models.raft")
     before = dict(sys.modules)
     with (
         pytest.raises(SyntaxError),
