@@ -25,7 +25,8 @@ from sim.model import Model, Mutant, UnknownModel, find_model, model_names
 from sim.output import status
 from sim.output.suggestions import did_you_mean
 from sim.scenario.errors import ScenarioErrors
-from sim.scenario.folders import add_import_paths, folders_near
+from sim.scenario.folders import folders_near
+from sim.scenario.user_modules import add_import_paths
 
 _DEFAULT_SEEDS = 200
 _SEEDS_MAX = 1_000_000

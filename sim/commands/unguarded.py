@@ -22,8 +22,9 @@ from sim.model import UnknownModel, find_model
 from sim.output import status
 from sim.output.suggestions import did_you_mean
 from sim.scenario.errors import ScenarioErrors
-from sim.scenario.folders import add_import_paths, folders_near
+from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario
+from sim.scenario.user_modules import add_import_paths
 
 DEFAULT_SEEDS = 10  # for each scenario
 DEFAULT_TIME_LIMIT = "10m"  # for all runs together

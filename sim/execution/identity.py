@@ -18,9 +18,10 @@ from pathlib import Path
 from sim.execution.imports import imported_by
 from sim.faults.call import Call
 from sim.model import find_model
-from sim.scenario.folders import add_import_paths, after_switch, folders_near
+from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.schema import Scenario
+from sim.scenario.user_modules import add_import_paths, after_switch
 from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, package_of, top_package
 
 DEPENDENCIES = ("simpy", "msgspec", "pydantic", "PyYAML", "networkx", "numpy")

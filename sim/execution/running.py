@@ -24,10 +24,11 @@ from sim.execution.deploy import Deployment, build_world, deploy, roster
 from sim.execution.result import Counts, FiredFault, Run, SkippedFault, meets_expectation, worst_status
 from sim.scenario.choices import format_choices, with_seed_choices
 from sim.scenario.fault_injector import FaultInjector, Fired
-from sim.scenario.folders import add_import_paths, folders_near
+from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
 from sim.scenario.plan import draw_plan
 from sim.scenario.swarm import drawn_parameters, format_parameters, with_parameters
+from sim.scenario.user_modules import add_import_paths
 from sim.world.crash_site import ModelCrash, find_crash_site
 from sim.world.debuggers import ends_test_session
 from sim.world.garbage import infrequent_gc

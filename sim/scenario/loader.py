@@ -20,7 +20,7 @@ from sim.scenario.cross_checks import cross_check
 from sim.scenario.emitted import unknown_events
 from sim.scenario.error_messages import suggest_fault, validation_problems
 from sim.scenario.errors import Problem, ScenarioErrors
-from sim.scenario.folders import add_import_paths, after_switch, folders_near, local_or_bundled
+from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.overrides import apply_overrides
 from sim.scenario.schema import (
     WHEN_KEYS,
@@ -29,6 +29,7 @@ from sim.scenario.schema import (
     Scenario,
     When,
 )
+from sim.scenario.user_modules import add_import_paths, after_switch
 from sim.scenario.yaml_text import Data, Document, KeyPath, parse, read_text
 
 CLEAR_CHOICES = "nemesis.choose={}"

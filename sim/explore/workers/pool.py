@@ -17,7 +17,7 @@ from typing import Protocol, TypeVar, cast
 
 from sim.execution.identity import CodeVersion, current_code_version
 from sim.explore.workers.processes import ProcessExecutor
-from sim.scenario.folders import add_import_paths
+from sim.scenario.user_modules import add_import_paths
 
 T = TypeVar("T")
 R = TypeVar("R")

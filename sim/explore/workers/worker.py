@@ -18,8 +18,8 @@ from sim.explore.coverage import coverage_features_of, input_order_hash_of
 from sim.explore.row import RunSummary, crash_summary, summarise_run, timeout_summary
 from sim.explore.workers.watchdog import OutOfTime, Watchdog
 from sim.scenario.deployment import runs_programs
-from sim.scenario.folders import add_import_paths
 from sim.scenario.loader import LoadedScenario, load_text
+from sim.scenario.user_modules import add_import_paths
 from sim.world.crash_site import ModelCrash, find_crash_site
 
 TASK_TIME_LIMIT_S = 2.0

@@ -10,7 +10,7 @@ from sim import load, run, sweep
 from sim.explore.traces.records import type_names_of
 from sim.faults import FAULTS
 from sim.model import find_model
-from sim.scenario import folders
+from sim.scenario import user_modules
 from sim.world.crash_site import ModelCrash
 
 MODEL = """
@@ -128,7 +128,7 @@ def test_an_editable_install_keeps_its_precedence(tmp_path, monkeypatch):
     paths = [project(tmp_path / name, "model") for name in ("installed", "other")]
     (tmp_path / "editable.pth").write_text(f"# a comment\n{tmp_path / 'installed'}\n")
     monkeypatch.setattr("site.getsitepackages", lambda: [str(tmp_path)])
-    monkeypatch.setattr(folders, "_installed_folders", folders._installed_folders.__wrapped__)
+    monkeypatch.setattr(user_modules, "_installed_folders", user_modules._installed_folders.__wrapped__)
     sys.path.append(str(tmp_path / "installed"))
     assert [word_of(path) for path in paths] == ["installed", "installed"]
 
