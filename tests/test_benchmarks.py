@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 FOLDER = Path(__file__).parents[1] / "benchmarks"
-HELPERS = {"", "echoes", "cpython.judge", "rivals.compare", "agreement.twins", "word_vectors"}
+HELPERS = {"", "echoes", "cpython.judge", "rivals.compare", "old_rq.old_app", "agreement.twins", "word_vectors"}
 """Programs that measure nothing themselves: `make bench`, those that a benchmark starts, and two that write files."""
 
 
