@@ -29,7 +29,7 @@ class Result(unittest.TestResult):
         self._post(*call)
 
     def say(self, *fields: object) -> None:
-        self._post("print", f"\n{MARK}{json.dumps(fields)}\n")
+        self._post("print", f"\n{MARK}{json.dumps(fields)}\n".encode())
         self._simulator.request("disk", "space")  # delivers the line, in case the test ends the process
 
     def startTest(self, test: unittest.TestCase) -> None:  # noqa: N802
