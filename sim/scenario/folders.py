@@ -17,7 +17,10 @@ ROOT = Path(__file__).parents[2]
 
 def folders_near(path: str) -> tuple[str, ...]:
     """Return the scenario's folder, the parent of the nearest `scenarios` folder, and the working directory."""
-    directory = Path(path).resolve().parent
+    try:
+        directory = Path(path).resolve().parent
+    except ValueError:  # no file can have this name, but a scenario that was loaded from text can
+        return (str(Path.cwd()),)
     projects = [folder.parent for folder in (directory, *directory.parents) if folder.name == SCENARIOS]
     return tuple(dict.fromkeys(map(str, (directory, *projects[:1], Path.cwd()))))
 
