@@ -29,8 +29,6 @@ class ClientClass(NamedTuple):
     """Whether it has `__getattr__` or a base that the source does not show, and neither `verify` nor a `draw_`."""
     assigned: frozenset[str]
     """The names that it assigns to, which may be methods too."""
-    is_complete: bool
-    """Whether the source shows all its methods."""
     misspelt: str
     """A message about a `verify` or `draw_` that would never be called because of its name, if there is one."""
 
@@ -57,7 +55,7 @@ def read_client_class(entry_point: str) -> ClientClass:
     is_complete = None not in classes and "__getattr__" not in methods
     misspelt = next(_misspelt_hooks(methods, {*methods, *assigned}), "") if is_complete else ""
     has_helper_verify, may_have_more = "verify" in methods and not verifies, not (is_complete or has_hooks)
-    return ClientClass(verbs, verifies, has_helper_verify, may_have_more, assigned, is_complete, misspelt)
+    return ClientClass(verbs, verifies, has_helper_verify, may_have_more, assigned, misspelt)
 
 
 def _misspelt_hooks(methods: Mapping[str, _Function], names: set[str]) -> Iterator[str]:
@@ -77,8 +75,6 @@ def client_verbs(entry_point: str, usual: Mapping[str, int]) -> tuple[Mapping[st
     found = read_client_class(entry_point)
     own = found.verbs
     may_be_usual = {*own, *found.assigned} >= usual.keys() or found.may_have_more
-    if own and found.is_complete and usual.keys().isdisjoint({*own, *found.assigned}):
-        return own, own
     return usual if not own or (usual and may_be_usual) else own, {**own, **usual}
 
 

@@ -256,9 +256,11 @@ def test_the_client_of_a_data_type_may_have_a_helper_that_looks_like_a_hook(proj
     assert "`verify_log` would not get the history" in " ".join(run_client(project, body).notes)
 
 
-def test_a_verb_of_the_data_type_is_refused_if_the_client_has_none(project):
-    with pytest.raises(ScenarioErrors, match="no operation 'get'"):
-        run_client(project, BUYER, mix={"get": 1, "buy": 1})
+def test_a_verb_of_the_data_type_that_the_source_does_not_show_is_tried(project):
+    body = [*BUYER, "def __init__(self): setattr(self, 'get', lambda key: None)"]
+    result = run_client(project, body, mix={"get": 1, "put": 1})
+    assert {(op.f, op.outcome) for op in result.history.ops} == {("get", "ok"), ("put", "unknown")}
+    assert [note for note in result.notes if note.startswith("put never succeeded; it first raised AttributeError")]
 
 
 def test_the_notes_point_to_mistakes_in_verbs(project):
@@ -288,7 +290,7 @@ def test_a_base_from_the_standard_library_may_have_the_verbs_of_the_data_type(pr
     project.write(remote=text % "xmlrpc.client.ServerProxy", abstract=text % "abc.ABC")
     project.load(systems={"s": {"model": "raft", "nodes": 1}})
     assert client_verbs("remote:A", {"get": 0}) == ({"get": 0}, {"ping": 0, "get": 0})
-    assert client_verbs("abstract:A", {"get": 0}) == ({"ping": 0}, {"ping": 0})
+    assert client_verbs("abstract:A", {"get": 0}) == ({"ping": 0}, {"ping": 0, "get": 0})
 
 
 OWN_LOAD = """
