@@ -4,6 +4,7 @@ If a workload step names no server, the client picks one at random. Membership r
 can retry them.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -36,8 +37,8 @@ def removable(system: System[Settings, Any]) -> tuple[str, ...]:
 
 
 def validate_key(verb: str, key: str, servers: Sequence[str]) -> Iterator[str]:
-    """Reject unknown voters. The other verbs draw a server for any unknown word, and scenarios rely on that."""
-    if verb == "replace" and key != "any":
+    """Reject unknown voters. A word without digits, such as `any` or `random`, lets the operator draw them."""
+    if verb == "replace" and re.search(r"[,\d]", key):
         for name in _names_in(key):
             if name not in servers:
                 yield f"expected 'any' or servers among {', '.join(servers)}, found {name!r}"

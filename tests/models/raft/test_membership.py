@@ -254,6 +254,11 @@ def test_4_3_a_new_leader_ends_the_joint_configuration_of_the_old_one():
     assert any(halves(changes[at].event.voters)[1] == one.event.voters for one in changes[at:])
 
 
+def test_4_3_any_word_draws_the_voters():
+    step = "workload.1.operations=[{at: 2s, client: operator, replace: random}]"
+    assert load(Path(__file__).parents[3] / "scenarios/raft/replace-voters.yaml", (step,)).overrides == (step,)
+
+
 @pytest.mark.parametrize("voters", ["n4,n5,n7", "n7"])
 def test_4_3_a_misspelt_voter_is_an_error_and_not_a_draw(voters):
     typo = f'workload.1.operations=[{{at: 2s, client: operator, replace: "{voters}"}}]'
