@@ -86,6 +86,8 @@ def _gives_way(other: str, name: str, folder: str, folders: tuple[str, ...]) -> 
     """Whether the module `name` in `folder`, which is one of a scenario's `folders`, replaces that in `other`."""
     if other in folders[: folders.index(folder) + 1] or other in _installed_folders() or not _is_project(other):
         return False
+    if folder == str(ROOT):  # a bundled scenario leaves the user's `models` alone
+        return False
     if other in folders and os.path.isfile(f"{folder}/__init__.py"):  # then `tests/utils.py` is `tests.utils`
         return False
     if _is_regular(folder, name):
@@ -100,8 +102,15 @@ def _gives_way(other: str, name: str, folder: str, folders: tuple[str, ...]) -> 
 def _is_project(folder: str) -> bool:
     """Whether a folder has scenarios. pytest puts it on `sys.path` before the first of them is loaded."""
     return folder in _projects or any(
-        name == SCENARIOS or name.endswith((".yaml", ".yml")) for name in _names_in(folder)
+        name == SCENARIOS or _is_scenario(Path(folder, name)) for name in _names_in(folder)
     )
+
+
+def _is_scenario(file: Path) -> bool:
+    """A `docker-compose.yml` among the tests does not make them a project."""
+    with suppress(OSError):
+        return file.suffix in (".yaml", ".yml") and b"systems" in file.read_bytes().replace(b"\0", b"")  # or UTF-16
+    return False
 
 
 @cache

@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 import sys
+from importlib import import_module
 
 import pytest
 
@@ -122,6 +123,29 @@ def test_tests_that_mirror_the_source_do_not_replace_it(tmp_path, monkeypatch, s
     sys.path.insert(0, str(folder))
     monkeypatch.setattr("twin.WORD", "patched")
     assert word_of(path.rename(tests / "s.yaml")) == "patched"
+
+
+def test_helpers_of_tests_stay_although_some_yaml_lies_beside_them(tmp_path):
+    path, tests = project(tmp_path / "app", "model"), tmp_path / "app" / "tests"
+    tests.mkdir()
+    for file in (tests / "docker-compose.yml", tests / "twin_utils.py", path.parent / "twin_utils.py"):
+        file.touch()
+    sys.path.insert(0, str(tests))
+    helpers = import_module("twin_utils")
+    run(path)
+    assert import_module("twin_utils") is helpers
+
+
+def test_a_bundled_scenario_replaces_no_module_of_the_user(tmp_path, monkeypatch):
+    path, root = project(tmp_path / "app", "model"), tmp_path / "seedstorm"
+    (root / "scenarios").mkdir(parents=True)
+    (root / "twin.py").touch()  # as `models` in an installed Seedstorm
+    monkeypatch.setattr(user_modules, "ROOT", root)
+    run(path)
+    module = sys.modules["twin"]
+    (root / "scenarios/s.yaml").write_text("version: 1\nname: s\nduration: 1s\nsystems: {kv: {model: raft, nodes: 1}}")
+    load(root / "scenarios/s.yaml")
+    assert import_module("twin") is module
 
 
 def test_an_editable_install_keeps_its_precedence(tmp_path, monkeypatch):
