@@ -75,9 +75,16 @@ def parse_line(line: bytes) -> Asserted | RefusedCall | None:
         kind, holds = ("sometimes", True) if found.must_hit else ("always", False)
     location = found.location or _Location()
     place = f"{os.path.basename(location.file)}:{location.begin_line}" if location.begin_line else ""
-    details = json.dumps(found.details, ensure_ascii=False)[:_DETAILS_MAX] if found.details else ""
-    message, details = (text.encode(errors="backslashreplace").decode() for text in (found.message, details))
+    details = json.dumps(found.details)[:_DETAILS_MAX] if found.details else ""
+    message = found.message.encode(errors="backslashreplace").decode()
     return Asserted(kind, message, holds if found.hit else None, place, details)
+
+
+def _readable(details: str) -> str:
+    """Show letters in place of their escapes. The event keeps those, because it is part of the fingerprint."""
+    with suppress(ValueError):  # the details are empty or cut
+        details = json.dumps(json.loads(details), ensure_ascii=False)
+    return details.encode(errors="backslashreplace").decode()
 
 
 class Assertions(Check):
@@ -120,7 +127,7 @@ class Assertions(Check):
         if first is not None:
             event = first.event
             where = f"on {first.node} at {format_ns(first.t_ns)}"
-            parts = (event.place, f"{event.message!r} fails {where}", event.details)
+            parts = (event.place, f"{event.message!r} fails {where}", _readable(event.details))
             return Verdict(
                 self.name, "fail", ": ".join(filter(None, parts)), at_ns=first.t_ns, evidence=(first.record,),
                 variant=event.message,

@@ -9,7 +9,7 @@ from sim.execution.running import Running
 from sim.explore.coverage import coverage_features_of
 from sim.explore.row import summarise_run
 from sim.explore.traces.log import log_of
-from sim.programs.antithesis import parse_line
+from sim.programs.antithesis import _readable, parse_line
 from sim.scenario.errors import ScenarioErrors
 from tests.programs.linux.running import compile_c, needs_linux, on_node
 from tests.programs.services.running import lines, system, verdict
@@ -235,5 +235,6 @@ def test_the_output_of_the_other_sdks_is_read(text):
     event = parse_line(text.encode())
     assert (event.kind, event.message, event.holds, json.loads(event.details)["i"]) == ("always", "not five", False, 5)
     assert event.place == SDK_OUTPUT[text]
-    assert "é" in event.details
-    assert "\\ud800" in parse_line(text.replace("é", "\\ud800").encode()).details
+    assert event.details.isascii()  # as in released fingerprints
+    assert "é" in _readable(event.details)
+    assert "\\ud800" in _readable(parse_line(text.replace("é", "\\ud800").encode()).details)
