@@ -27,6 +27,8 @@ _STANDARD_PATH = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr
 _PACKAGE_PATH = ("/usr/bin", "/usr/sbin", "/usr/lib/postgresql/*/bin")
 _SYMLINKS_MAX = 40
 _SHELLS = ("sh", "bash", "dash")
+_SHELL_PREFIX = r"exec|env|nohup|timeout +\w+|if|then|else|while|until|do|!|\w+=\S*"
+_SHELL_COMMAND = re.compile(rf"(?:^|[;&|(`{{])\s*(?:(?:{_SHELL_PREFIX})\s+)*([\w.-]+)(?![^\s;&|)`])", re.MULTILINE)
 _SOURCE_SUFFIXES = (".py", ".js", ".mjs", ".cjs", ".rb", ".php", ".lua", ".sh", ".sql", ".jar", ".class", ".conf")
 _OWN_FOLDERS = re.compile(r"/(|app|etc|run|tmp|var|var/run|var/tmp|dev|dev/shm|(data|proc|sys)(/.*)?)")
 """The paths at which a node has something of its own, so that no mount would show."""
@@ -170,7 +172,8 @@ def install(command: Command, folders: Sequence[str]) -> Installation:
         mounts |= {Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _interpreter(real)}
     paths = [*programs.values(), *(os.path.realpath(programs[name]) for name in command.helpers)]
     own_folders = [folder for folder in map(os.path.dirname, reversed(paths)) if folder not in _STANDARD_PATH]
-    if any(_shell_needs_this_python(line, folder) for line in (command.arguments, command.setup) if line):
+    scripts = [_shell_script(line, folder) for line in (command.arguments, command.setup) if line]
+    if "PATH" not in command.environment and any(_needs_this_python(script, own_folders) for script in scripts):
         mounts |= {
             Mount(one, os.path.realpath(one) if os.path.isdir(one) else one) for one in _prefixes(sys.executable)
         }
@@ -179,11 +182,20 @@ def install(command: Command, folders: Sequence[str]) -> Installation:
     return Installation(programs, tuple(sorted(mounts)), environment, folder)
 
 
-def _shell_needs_this_python(arguments: Sequence[str], folder: str) -> bool:
-    """Whether a shell script names a program beside this Python, as in `python manage.py migrate && exec gunicorn`."""
-    tools, script = os.path.dirname(sys.executable), ""
-    if tools in _STANDARD_PATH:
+def _needs_this_python(script: str, own_folders: Sequence[str]) -> bool:
+    """Whether a script runs a program that it would find only beside this Python, as in `migrate && exec gunicorn`.
+
+    Any other script must keep its PATH, which decides what `python3` means, and changes the fingerprint.
+    """
+    if re.search(r"\bPATH=|bin/activate\b", script):
         return False
+    names = set(_SHELL_COMMAND.findall(script)).intersection(os.listdir(os.path.dirname(sys.executable)))
+    return not all(shutil.which(name, path=":".join((*own_folders, *_STANDARD_PATH))) for name in names)
+
+
+def _shell_script(arguments: Sequence[str], folder: str) -> str:
+    """Return the script that a command gives to a shell, if any, without its comments."""
+    script = ""
     if os.path.basename(arguments[0]) in _SHELLS:
         script = next((word for last, word in pairwise(arguments) if not _is_shell_option(last, word)), "")
         path = os.path.join(folder, script.removeprefix(APP + "/"))
@@ -192,7 +204,7 @@ def _shell_needs_this_python(arguments: Sequence[str], folder: str) -> bool:
     with suppress(OSError), open(path, "rb") as file:
         if script or re.match(rb"#!.*\b(ba|da)?sh\b", file.readline(256)):
             script = file.read().decode(errors="replace")
-    return not set(re.findall(r"(?<![\w./-])[\w.-]+", script)).isdisjoint(os.listdir(tools))
+    return re.sub(r"(?<!\S)#.*", "", script)
 
 
 def _is_shell_option(previous: str, word: str) -> bool:

@@ -123,9 +123,11 @@ def test_a_node_finds_current_bytecode_for_modules_that_the_host_never_compiled(
     assert not (project.folder / "__pycache__").exists()
 
 
-@pytest.mark.parametrize("command", [["sh", "-c", "cd /tmp && command -v python"], "./start", "sh /app/start"])
+@pytest.mark.parametrize(
+    "command", [["sh", "-c", "cd /tmp && command -v python || exec pytest"], "./start", "sh /app/start"]
+)
 def test_a_shell_finds_the_programs_beside_this_python(project, command):
-    (project.folder / "start").write_text("#!/bin/sh\ncommand -v python\n")
+    (project.folder / "start").write_text("#!/bin/sh\ncommand -v python || exec pytest\n")
     (project.folder / "start").chmod(0o755)
     result = project.run(systems={"s": system(command=command, supervisor="never")})
     assert lines(result) == [os.path.join(os.path.dirname(sys.executable), "python")]
@@ -133,7 +135,25 @@ def test_a_shell_finds_the_programs_beside_this_python(project, command):
 
 @pytest.mark.parametrize(
     "command",
-    [Command(["bash", "-euo", "pipefail", "-c", "python -V"]), Command(["sleep"], setup=["sh", "-c", "python -V"])],
+    [Command(["bash", "-euo", "pipefail", "-c", "A=1 sim"]), Command(["sleep"], setup=["sh", "-c", "exec sim"])],
 )
 def test_so_does_a_shell_with_options_and_one_in_setup(tmp_path, command):
     assert os.path.dirname(sys.executable) in install(command, [str(tmp_path)]).environment["PATH"].split(":")
+
+
+@pytest.mark.parametrize(
+    ("script", "environment"),
+    [
+        ("cat a", {}),  # the host has it too
+        ("echo in the sim; /app/python -m sim # or; sim", {}),
+        (". /app/venv/bin/activate && exec sim", {}),
+        ("PATH=/app/bin; sim", {}),
+        ("sim", {"PATH": "/app/bin"}),
+    ],
+)
+def test_a_script_that_does_not_need_this_python_keeps_its_path_and_mounts(tmp_path, monkeypatch, script, environment):
+    (tmp_path / "cat").touch()
+    (tmp_path / "sim").touch()
+    monkeypatch.setattr(sys, "executable", str(tmp_path / "python"))
+    found, plain = (install(Command(["sh", "-c", text], environment), ["/app"]) for text in (script, "true"))
+    assert found == plain
