@@ -5,6 +5,7 @@ import re
 import shlex
 from collections.abc import Iterator
 from dataclasses import replace
+from difflib import get_close_matches
 from functools import partial
 from typing import Annotated, Literal
 
@@ -156,7 +157,8 @@ def _misspelt_hook(client: str) -> str:
         return ""
     if found.has_helper_verify:
         return "its method `verify` would never be called; expected `def verify(self, history)`"
-    return found.misspelt
+    # Only a slip of one letter is certain. `verify_totals`, or the `draw_` of a shared base, gets a note in the run.
+    return found.misspelt if get_close_matches("verify", [*map(str.lower, found.verbs)], cutoff=0.82) else ""
 
 
 MODEL = Model(

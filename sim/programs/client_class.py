@@ -14,7 +14,6 @@ from typing import NamedTuple
 _Function = ast.FunctionDef | ast.AsyncFunctionDef
 _NOT_VERBS = ("close", "verify")
 _HOOKS = ("_", "draw_", "argument_of_")
-_WITHOUT_VERBS = ("abc", "contextlib", "typing")
 _DEPTH_MAX = 20
 
 
@@ -89,10 +88,10 @@ def _is_property(method: _Function) -> bool:
 
 
 def _classes(module: str, name: str, depth: int) -> Iterator[ast.ClassDef | None]:
-    """Yield a class after its bases, and None for each that is not found. The standard library is not read."""
-    if module in _WITHOUT_VERBS or name == "object":
+    """Yield a class after its bases, and None for each that is not found. The standard library is left out."""
+    if module.partition(".")[0] in sys.stdlib_module_names or name == "object":
         return
-    path = _source_of(module) if depth and module.partition(".")[0] not in sys.stdlib_module_names else None
+    path = _source_of(module) if depth else None
     yield from [None] if path is None else _classes_in(path, module, name, depth)
 
 

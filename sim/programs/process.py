@@ -113,6 +113,7 @@ class Process(Supervised):
             "call": self._record_call,
             "return": self._record_return,
             "raised": self._note_error,
+            "note": node._world.notes.setdefault,
             "next operation": self._schedule_operation,
             "print": self._print,
             "debugger": partial(serve_debugger, node),

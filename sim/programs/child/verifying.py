@@ -62,8 +62,10 @@ class History(list[Operation]):
     def of(self, verb: str = "") -> list[Operation]:
         selected = [op for op in self if verb in ("", op.verb)]
         if verb and not selected and verb not in self.verbs and not hasattr(self.client_class, verb):
-            known = sorted({*self.verbs, *(op.verb for op in self)})
-            raise ValueError(f"no client has the verb {verb!r}; there are {', '.join(known)}")
+            # No error: clients may share one `verify`, and another seed may record this name with `sim.operation`.
+            known = ", ".join(sorted({*self.verbs, *(op.verb for op in self)}))
+            text = f"verify selects {verb!r}, but no client has that verb; there are {known}"
+            scheduler.simulator.post("note", f"selection of {verb!r}", text)
         return selected
 
 
@@ -88,10 +90,12 @@ def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[
         text = f"it did not finish: {_plain(format_error(error))}"
         scheduler.simulator.post("verified", "error", _place(error), text, ())
     else:
-        count = _Assert.passed
-        if count and result is False:
+        count = _Assert.executed  # these texts are part of the fingerprint
+        if not count:
+            scheduler.simulator.post("verified", "error", "", "it ran no `assert` statement", ())
+        elif result is False:
             scheduler.simulator.post("verified", "error", "", "it returned False; expected `assert` statements", ())
-        elif count:
+        elif _Assert.passed:
             scheduler.simulator.post("verified", "pass", "", f"{count:,} assertion{'s' * (count > 1)} held", ())
         else:
             scheduler.simulator.post("verified", "error", "", "it ran no `assert` statement that held", ())
@@ -172,13 +176,14 @@ def _plain(text: str) -> str:
 class _Assert:
     """One execution of an `assert` statement, which collects the values of its parts."""
 
-    passed = failed = 0
+    executed = passed = failed = 0
     of_threads: ClassVar[dict[int, AssertionError]] = {}  # by id
     of_lost_tasks: ClassVar[list[AssertionError]] = []
 
     def __init__(self, statement: str) -> None:
         self._statement = statement
         self._values: dict[str, object] = {}
+        _Assert.executed += 1
 
     def held(self) -> None:
         _Assert.passed += 1

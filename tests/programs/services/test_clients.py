@@ -216,8 +216,7 @@ BUYER = ["def buy(self): pass", "def _same(self, a, b): assert a == b", "async d
 @pytest.mark.parametrize(
     ("body", "status", "detail"),
     [
-        ("assert history; history.ok('byu')", "unknown", "no client has the verb 'byu'; there are buy"),
-        ("assert not history.failed('buy')", "pass", "1 assertion held"),
+        ("assert not history.failed('buy')", "pass", "held"),
         ("assert history; return False", "unknown", "returned False"),
         ("assert (not history, 'a message')", "unknown", "of a tuple is always true"),
         ("with contextlib.suppress(OSError): assert open('missing')", "unknown", "ran no `assert`"),
@@ -225,11 +224,11 @@ BUYER = ["def buy(self): pass", "def _same(self, a, b): assert a == b", "async d
         ("os._exit(3)", "unknown", "did not finish: exit status 3"),
         (f"assert history; t = threading.Thread(target={FAILS}); t.start(); t.join()", "fail", "assert a == b"),
         (f"with Pool() as pool: assert pool.submit({FAILS})", "fail", "assert a == b"),
-        (f"assert history\n         try: Pool().submit({FAILS}).result()\n         except: pass", "pass", "1 a"),
-        (f"assert Pool().submit({FAILS}).exception()", "pass", "1 a"),
+        (f"assert history\n         try: Pool().submit({FAILS}).result()\n         except: pass", "pass", "held"),
+        (f"assert Pool().submit({FAILS}).exception()", "pass", "held"),
         (f"import concurrent.futures as c; assert c.wait([Pool().submit({FAILS})], None, c.FIRST_EXCEPTION)", "fail",
          "assert a == b"),
-        (f"assert await asyncio.gather({IN_EXECUTOR}, return_exceptions=True)", "pass", "1 a"),
+        (f"assert await asyncio.gather({IN_EXECUTOR}, return_exceptions=True)", "pass", "held"),
         (f"assert {IN_EXECUTOR}; await asyncio.sleep(1)", "fail", "assert a == b"),
         ("assert asyncio.create_task(self._later()); await asyncio.sleep(1)", "fail", "assert a == b"),
         ("return self._later()", "fail", "assert a == b"),
@@ -243,12 +242,32 @@ def test_a_mistake_in_verify_is_no_pass(project, body, status, detail):
     assert detail in found.detail
 
 
+@pytest.mark.parametrize("name", ["verfy", "verfiy", "Verify"])
+def test_a_misspelt_verify_is_refused(project, name):
+    with pytest.raises(ScenarioErrors, match="did you mean `verify`"):
+        run_client(project, [*BUYER, f"def {name}(self, history): pass"])
+
+
 @pytest.mark.parametrize(
-    ("method", "meant"), [("def verfy(self, history): pass", "verify"), ("def draw_byu(self): pass", "draw_buy")]
+    ("method", "note"),
+    [
+        ("def draw_byu(self): pass", "did you mean `draw_buy`"),
+        ("def verify_totals(self, history): pass", "did you mean `verify`"),
+        ("def verify(self, history): assert not history.ok('refund')", "'refund', but no client has that verb"),
+    ],
 )
-def test_a_misspelt_hook_is_refused(project, method, meant):
-    with pytest.raises(ScenarioErrors, match=f"did you mean `{meant}`"):
-        run_client(project, [*BUYER, method])
+def test_what_may_be_meant_for_another_client_gets_a_note(project, method, note):
+    result = run_client(project, [*BUYER, method], mix={"buy": 1})
+    assert result.verdict == "pass"
+    assert note in " ".join(result.notes)
+
+
+def test_verify_counts_assertions_as_in_released_fingerprints(project):
+    body = [
+        "assert True", "def verify(self, history):", " for ready in (False, True):", "  try: assert ready",
+        "  except AssertionError: pass",
+    ]  # fmt: skip
+    assert verdict(run_client(project, [*BUYER, *body]), "verify").detail == "3 assertions held"
 
 
 def test_the_client_of_a_data_type_may_have_a_helper_that_looks_like_a_hook(project):
@@ -285,12 +304,9 @@ def test_enums_are_recorded_as_plain_values_and_refused_may_be_a_list(project):
         run_client(project, ["def buy(self): return 2**64"])
 
 
-def test_a_base_from_the_standard_library_may_have_the_verbs_of_the_data_type(project):
-    text = "import abc, xmlrpc.client\nclass A(%s):\n def ping(self): pass"
-    project.write(remote=text % "xmlrpc.client.ServerProxy", abstract=text % "abc.ABC")
-    project.load(systems={"s": {"model": "raft", "nodes": 1}})
-    assert client_verbs("remote:A", {"get": 0}) == ({"get": 0}, {"ping": 0, "get": 0})
-    assert client_verbs("abstract:A", {"get": 0}) == ({"ping": 0}, {"ping": 0, "get": 0})
+def test_a_base_from_the_standard_library_leaves_a_client_its_own_verbs(project):
+    project.write(remote="import http.client\nclass A(http.client.HTTPConnection):\n def ping(self): pass")
+    assert client_verbs("remote:A", {"get": 0}) == ({"ping": 0}, {"ping": 0, "get": 0})
 
 
 OWN_LOAD = """
