@@ -4,7 +4,7 @@ import ast
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from difflib import get_close_matches
+from difflib import SequenceMatcher, get_close_matches
 from functools import lru_cache
 from importlib.machinery import PathFinder
 from importlib.util import find_spec, resolve_name
@@ -60,7 +60,9 @@ def read_client_class(entry_point: str) -> ClientClass:
 def _misspelt_hooks(methods: Mapping[str, _Function], names: set[str]) -> Iterator[str]:
     used = {node.attr for method in methods.values() for node in ast.walk(method) if isinstance(node, ast.Attribute)}
     undrawn = [name for name in methods if not name.startswith((*_HOOKS, *_NOT_VERBS)) and f"draw_{name}" not in names]
-    for name in [name for name in methods if name not in used and not name.startswith("_")]:
+    unused = [name for name in methods if name not in used and not name.startswith("_")]
+    # A misspelt `verify` comes first, because only that is refused.
+    for name in sorted(unused, key=lambda name: -SequenceMatcher(None, name.lower(), "verify").ratio()):
         if name.startswith("draw_") and name.removeprefix("draw_") not in names:
             for verb in get_close_matches(name.removeprefix("draw_"), undrawn):
                 yield f"its method `{name}` would never be called; did you mean `draw_{verb}`?"

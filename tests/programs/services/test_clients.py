@@ -244,8 +244,8 @@ def test_a_mistake_in_verify_is_no_pass(project, body, status, detail):
 
 @pytest.mark.parametrize("name", ["verfy", "verfiy", "Verify"])
 def test_a_misspelt_verify_is_refused(project, name):
-    with pytest.raises(ScenarioErrors, match="did you mean `verify`"):
-        run_client(project, [*BUYER, f"def {name}(self, history): pass"])
+    with pytest.raises(ScenarioErrors, match=f"`{name}` .* did you mean `verify`"):
+        run_client(project, [*BUYER, "def draw_byu(self): pass", f"def {name}(self, history): pass"])
 
 
 @pytest.mark.parametrize(
