@@ -44,7 +44,7 @@ images: .images/index.json  ## build the container images of the tests in .image
 .images/index.json: $(wildcard tests/programs/containers/*.sh tests/programs/containers/hello.c scenarios/services/payments/*.py) | $(VENV)/.tools
 	PYTHON=$(abspath $(BIN))/python tests/programs/containers/build_images.sh .images
 
-include scenarios/servers/install/more-servers.mk
+include scenarios/servers/install/more-servers.mk $(wildcard scenarios/findings/*/build.mk)
 
 # Hundreds of tests start a process, and each would compile the sources again where Python may write no bytecode.
 unexport PYTHONDONTWRITEBYTECODE

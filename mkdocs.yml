@@ -105,6 +105,10 @@ nav:
       - The stack: docs/models/stack.md
       - Four failures: docs/failures.md
       - Published figures: docs/published.md
+  - Findings:
+      - Raft libraries: docs/findings/raft.md
+      - Job queues: docs/findings/queues.md
+      - Servers: docs/findings/servers.md
   - Project:
       - Measurements: benchmarks/README.md
       - DESIGN.md
