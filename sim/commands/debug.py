@@ -36,30 +36,36 @@ def options(parser: argparse.ArgumentParser) -> None:
 def execute(arguments: argparse.Namespace) -> int:
     try:
         session = _open(arguments)
-        # With --json, what the commands print goes to standard error.
-        out = console(plain=arguments.plain, color=arguments.color, stderr=arguments.json)
-        prompt, timeline = Prompt(session, out, quiet=arguments.quiet), session.timeline
-        if not arguments.json:
-            out.print(
-                Text(f"{timeline.scenario.name}  seed {timeline.seed}  {len(timeline.records):,} records", "bold")
-            )
-            prompt.show_verdict()
-            prompt.show_record()
-            if not arguments.command:
-                prompt.execute("state all" if arguments.verbose else "state")
-        for line in arguments.command:
-            if not arguments.json:
-                out.print(Text(prompt.prompt + line))
-            with redirect_stdout(sys.stderr if arguments.json else sys.stdout):  # for pdb and Python's `print`
-                if prompt.execute(line):
-                    break
-        if arguments.json:
-            print_json(arguments, "debug", _as_json(session, arguments.node))
-        elif not arguments.command:
-            _interact(prompt)
+        session.timeline.keep_snapshots()
+        try:
+            _debug(session, arguments)
+        finally:
+            session.timeline.drop_snapshots()
     except DebugError as error:
         raise UsageError(str(error)) from None
     return status.PASS
+
+
+def _debug(session: Session, arguments: argparse.Namespace) -> None:
+    # With --json, what the commands print goes to standard error.
+    out = console(plain=arguments.plain, color=arguments.color, stderr=arguments.json)
+    prompt, timeline = Prompt(session, out, quiet=arguments.quiet), session.timeline
+    if not arguments.json:
+        out.print(Text(f"{timeline.scenario.name}  seed {timeline.seed}  {len(timeline.records):,} records", "bold"))
+        prompt.show_verdict()
+        prompt.show_record()
+        if not arguments.command:
+            prompt.execute("state all" if arguments.verbose else "state")
+    for line in arguments.command:
+        if not arguments.json:
+            out.print(Text(prompt.prompt + line))
+        with redirect_stdout(sys.stderr if arguments.json else sys.stdout):  # for pdb and Python's `print`
+            if prompt.execute(line):
+                break
+    if arguments.json:
+        print_json(arguments, "debug", _as_json(session, arguments.node))
+    elif not arguments.command:
+        _interact(prompt)
 
 
 def _open(arguments: argparse.Namespace) -> Session:

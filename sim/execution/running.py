@@ -138,6 +138,13 @@ class Running:
         systems = [item.system for item in self._deployments if item.system.runs_programs]
         return ProgramPhases(self.world, self.scenario, systems, self.seed) if systems else None
 
+    def advance(self, t_ns: int) -> None:
+        """Run to a time between the origin and the end of the duration. `finish` goes on from there."""
+        with infrequent_gc(), self._simulating():
+            self._boot(None)
+            self._begin()
+            self._run_until(t_ns, None)
+
     def run_trunk(self, until_ns: int | None) -> None:
         """With `is_trunk`, boot, and run for this long. Nothing that the scenario plans for later is queued."""
         world = self.world

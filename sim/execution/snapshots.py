@@ -37,6 +37,10 @@ _REFUSALS_MAX = 3
 _AFTER_BOOT = ("seed", "boot_seed", "about", "duration", "settle", "workload", "faults", "nemesis", "reseed", "vary")
 
 
+def snapshots_enabled() -> bool:
+    return (sys.platform, platform.machine()) == ("linux", "x86_64") and os.environ.get("SEEDSTORM_SNAPSHOTS") != "0"
+
+
 class Course:
     """All that decides a run, in the order in which it takes effect."""
 
@@ -104,8 +108,7 @@ class Snapshots:
     """Runs scenarios, and keeps a few snapshots. The programs' files must not change until it is closed."""
 
     def __init__(self) -> None:
-        is_possible = (sys.platform, platform.machine()) == ("linux", "x86_64")
-        self._is_enabled = is_possible and os.environ.get("SEEDSTORM_SNAPSHOTS") != "0"
+        self._is_enabled = snapshots_enabled()
         self._kept: list[Snapshot] = []  # the last used comes last
         self._previous: Course | None = None
         self._passes = 0  # in a row

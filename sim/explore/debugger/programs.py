@@ -42,14 +42,12 @@ def recent_calls(moment: Moment, node: str, count: int) -> list[tuple[int, str]]
 
 
 def processes_at(moment: Moment, nodes: Sequence[str], unwind: Unwind) -> list[ProcessView]:
-    watch = ProcessWatch()
-
-    def look(world: World, _: Step) -> list[ProcessView]:
+    def look(world: World, watch: ProcessWatch) -> list[ProcessView]:
         return [
             view for node in nodes for view in watch.views(world, node, unwind) or python_program_views(world, node)
         ]
 
-    return moment.timeline.visit(moment.position, look, on_the_way=watch.after_step)
+    return moment.timeline.visit_processes(moment.position, look)
 
 
 def connections_at(moment: Moment, node: str) -> tuple[list[Connection], list[Connection]]:

@@ -15,6 +15,7 @@ from sim.explore.debugger.timeline import Position, Sent, Timeline
 from sim.explore.debugger.what_if import Branch
 from sim.explore.traces.records import TraceRecord
 from sim.world import trace as codes
+from sim.world.world import World
 
 _WINDOW_MIN, _WINDOW_SHARE = 40, 50
 """A repetition of the run finds the changes of one in 50 of its records on either side, so most steps need none."""
@@ -102,9 +103,13 @@ class Session:
 
     def evaluate(self, text: str) -> Any:
         expression = self._expression(text)
-        value = self.timeline.visit(self.moment.position, lambda world, _: expression.value(world))
-        expression.require_success()
-        return value
+
+        def look(world: World, _: object) -> Any:
+            value = expression.value(world)
+            expression.require_success()
+            return value
+
+        return self.timeline.visit(self.moment.position, look)
 
     def when(self, text: str) -> LastChange:
         """Go back to the last change of an expression. If `when` has just shown that, go to the one before."""
@@ -172,6 +177,9 @@ class Session:
         branch = change(before)
         timeline = Timeline(branch.load(), branch.case.seed)
         branch.require_effect(before, timeline)
+        if self.timeline.snapshots is not None:
+            self.timeline.drop_snapshots()
+            timeline.keep_snapshots()
         self._earlier.append((self.moment, self._branch))
         self._branch, self.moment = (
             branch,
@@ -181,4 +189,5 @@ class Session:
     def undo(self) -> None:
         if not self._earlier:
             raise DebugError("nothing has been changed")
+        self.timeline.drop_snapshots()
         self.moment, self._branch = self._earlier.pop()

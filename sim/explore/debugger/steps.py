@@ -59,6 +59,7 @@ class Stepper:
         self._records: list[Record] = []
         self._position, self._last = 0, world.trace.record_count
         self._entry: Entry | None = None
+        self._skips = False
         self._failure: BaseException | None = None
         buffer = _Buffer(self._on_record)
         buffer.extend(world.trace.buffer)
@@ -76,6 +77,10 @@ class Stepper:
         if self._failure is not None and upcoming is None:  # not in the middle of an entry: a task would catch it
             raise self._failure
 
+    def skip_step(self) -> None:
+        """Do not count the entry that has just run. It must have written no record."""
+        self._skips = True
+
     def _on_record(self, record: Record) -> None:
         if self._records and record[1] in _BEGINS_STEP:
             self.end_step(record)
@@ -83,7 +88,9 @@ class Stepper:
         self._last += 1
 
     def _pop(self, queue: list[Entry]) -> Entry:
-        self.end_step()
+        if not self._skips:
+            self.end_step()
+        self._skips = False
         self._entry = heappop(queue)
         return self._entry
 

@@ -1,24 +1,22 @@
-"""A run that is being debugged: its records, the ways to find one of them, and the repetitions that look at its state.
-
-Coroutines and real processes cannot be copied, so the debugger keeps no checkpoints. Each question about state runs the
-seed again up to the step in question, and then discards that world. No question can therefore disturb the next.
-"""
+"""A run that is being debugged: its records, the ways to find one of them, and the questions about its state."""
 
 import re
 import sys
-from bdb import BdbQuit
 from bisect import bisect_right
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, TypeVar
 
 from sim.checks.verdict import Verdict
 from sim.execution.result import Run
 from sim.execution.running import Running
+from sim.execution.snapshots import snapshots_enabled
 from sim.explore.debugger.changes import Change, FieldTracker, LineTracer
 from sim.explore.debugger.errors import DebugError
 from sim.explore.debugger.expressions import Expression
+from sim.explore.debugger.processes import ProcessWatch
+from sim.explore.debugger.replays import Diverged, Observer, Replay, ReplaySnapshots
 from sim.explore.debugger.steps import Step, Stepper, Stop, packets_in_flight
 from sim.explore.debugger.values import ABSENT
 from sim.explore.failure import CRASH_CHECK
@@ -38,7 +36,6 @@ from sim.world.units import format_ns
 from sim.world.world import World
 
 T = TypeVar("T")
-Observer = Callable[[World, Step], None]
 TraceFunction = Callable[..., Any]
 
 _HANDLED = (codes.DELIVER, codes.TIMER, codes.WAKE, codes.NODE)
@@ -74,6 +71,7 @@ class Timeline:
         self.loaded, self.seed = loaded, seed
         self.run: Run | None = None
         self.crash: CrashSite | None = None
+        self.snapshots: ReplaySnapshots | None = None
         self._raw: list[Record] = []
         self._steps: list[int] = []  # for each record, the position of its step
         running = Running(loaded, seed, keep_trace=True)
@@ -256,40 +254,50 @@ class Timeline:
 
     # Repeating the run.
 
-    def replay(self, observer: Observer, prepare: Callable[[World], None] = lambda _: None) -> None:
-        """Run the seed again, and call `observer` after each step, until it raises Stop or the run ends."""
+    def _new_replay(self, prepare: Callable[[World], None] | None = None) -> Replay:
         running = Running(self.loaded, self.seed, keep_trace=False, checks_enabled=self.scenario.stop == "violation")
-        world, last = running.world, len(self._raw)
+        if prepare is not None:
+            prepare(running.world)
+        return Replay(running, self._raw, has_crashed=self.crash is not None)
 
-        def observe(step: Step) -> None:
-            if step.records and (step.last > last or step.records[-1] != self._raw[step.last - 1]):
-                raise DebugError(
-                    f"record {step.last} came out differently when the seed ran again: an expression has an effect, "
-                    "or the run depends on more than its seed (sim doctor finds the cause)"
-                )
-            observer(world, step)
+    def keep_snapshots(self) -> None:
+        """Let `visit` start from snapshots of real programs. Their processes stay until `drop_snapshots`."""
+        if self.programs.issuperset(self.nodes) and snapshots_enabled() and self.snapshots is None:
+            span = range(self.origin_ns, self.origin_ns + self.scenario.duration)
+            self.snapshots = ReplaySnapshots(self._new_replay, span)
 
-        prepare(world)
-        stepper = Stepper(world, observe)
-        with suppress(Stop), repeating():
-            try:
-                running.finish(before_close=stepper.end_step)
-            except ModelCrash as error:
-                if self.crash is None and not isinstance(error.__cause__, BdbQuit):
-                    raise
+    def drop_snapshots(self) -> None:
+        if self.snapshots is not None:
+            self.snapshots.close()
+
+    def replay(self, observer: Observer, prepare: Callable[[World], None] | None = None) -> None:
+        """Run the seed again, and call `observer` after each step, until it raises Stop or the run ends."""
+        self._new_replay(prepare).finish(observer)
 
     def visit(
-        self,
-        position: Position,
-        look: Callable[[World, Step], T],
-        prepare: Callable[[World], None] = lambda _: None,
-        on_the_way: Callable[[World], None] = lambda _: None,
+        self, position: Position, look: Callable[[World, Step], T], prepare: Callable[[World], None] | None = None
     ) -> T:
-        """Return what `look` finds in the world at a position. It may change that world."""
+        """Return what `look` finds in the world at a position. It may change that world.
+
+        Without `prepare`, which gets the world before its first step, `look` may run in a forked process.
+        """
+        question = partial(self._look, position, lambda replay, step: look(replay.world, step))
+        return self._ask(position, question) if prepare is None else question(self._new_replay(prepare))
+
+    def visit_processes(self, position: Position, look: Callable[[World, ProcessWatch], T]) -> T:
+        return self._ask(position, partial(self._look, position, lambda one, _: look(one.world, one.processes)))
+
+    def _ask(self, position: Position, question: Callable[[Replay], T]) -> T:
+        if self.snapshots is None:
+            return question(self._new_replay())
+        return self.snapshots.answer(self.record(position.record).t_ns, question)
+
+    def _look(self, position: Position, look: Callable[[Replay, Step], T], replay: Replay) -> T:
         found: list[T] = []
 
         def observe(world: World, step: Step) -> None:
-            on_the_way(world)
+            if self.programs:
+                replay.processes.after_step(world)
             if step.last < position.record:
                 return
             if position.t_ns is not None:
@@ -297,18 +305,20 @@ class Timeline:
                     return  # a disk may still complete a sync
                 world.kernel._now = position.t_ns
             try:
-                found.append(look(world, step))
+                found.append(look(replay, step))
             except OSError as error:
                 raise DebugError(f"{error.filename or 'cannot write'}: {error.strerror}") from None
             raise Stop
 
-        self.replay(observe, prepare)
+        replay.finish(observe)
         if not found:
-            raise DebugError(f"the seed did not reach record {position.record} when it ran again; try sim doctor")
+            raise Diverged(f"the seed did not reach record {position.record} when it ran again; try sim doctor")
         return found[0]
 
     def changes(self, first: int, last: int, nodes: Collection[str] | None = None) -> list[Change]:
         """Return the changes that become visible at the records `first` to `last`."""
+        if self.programs.issuperset(self.nodes if nodes is None else nodes):  # they have no fields
+            return []
         found: list[Change] = []
         tracker: list[FieldTracker] = []
         before = bisect_right(self._steps, self.step_of(first) - 1)  # the last record of the previous step
