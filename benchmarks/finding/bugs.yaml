@@ -12,12 +12,22 @@ late-key: {from: services/payments, bug: [systems.api.parameters.environment.MIS
 no-fencing: {from: services/payments, bug: [systems.payouts.parameters.environment.MISTAKE=no-fencing]}
 
 # Unsafe settings of servers.
-redis-everysec: {from: servers/redis-everysec, fix: [systems.kv.parameters.options.appendfsync=always]}
+redis-everysec:
+  from: servers/redis-everysec
+  bug: [systems.kv.parameters.repair_aof=true]
+  fix: [systems.kv.parameters.repair_aof=true, systems.kv.parameters.options.appendfsync=always]
 redis-sentinel: {from: servers/redis-sentinel, fix: [systems.kv.parameters.sentinels=false]}
 etcd-lock: {from: servers/etcd-lock, fix: [systems.kv.parameters.fencing=true]}
 etcd-serializable-reads: {from: servers/etcd-serializable-reads, fix: [systems.kv.parameters.serializable=false]}
 postgres-async-commit: {from: servers/postgres-async-commit, fix: [systems.db.parameters.options.synchronous_commit=on]}
-postgres-failover: {from: servers/postgres-failover, fix: [systems.db.parameters.options.synchronous_standby_names=n2]}
+postgres-failover:
+  from: servers/postgres-failover
+  systems:
+    db:
+      model: postgres
+      nodes: 2
+      parameters: {failover: true, fence: true, remove_lock_file: true, options: {synchronous_standby_names: ""}}
+  fix: [systems.db.parameters.options.synchronous_standby_names=n2]
 postgres-torn-pages:
   from: servers/postgres-torn-pages
   sign: (?!.*postmaster.pid)

@@ -39,6 +39,8 @@ class Settings(ServerSettings):
     """A folder beside the scenario. Its SQL files run after `sql`, in the order of their versions."""
     failover: bool = False
     """Whether the second server promotes itself when the primary has missed two probes. The clients follow it."""
+    fence: bool = False
+    """Whether reads wait for the synchronous standby too, so that its promotion silences the old primary."""
     remove_lock_file: bool = False
     """Whether each start first removes postmaster.pid. The server refuses to start if a power cut has left it empty."""
     isolation: Literal["read committed", "repeatable read", "serializable"] = "serializable"
@@ -50,11 +52,12 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
     options |= {"shared_buffers": "16MB", "wal_keep_size": "64MB"}
     if index:
         options["primary_conninfo"] = f"host={hosts[0]} user=postgres application_name={hosts[index]}"
-    texts = {
-        name: as_text(value, ("off", "on")).translate(_ESCAPES) for name, value in (options | settings.options).items()
-    }
-    files = {"postgresql.auto.conf": "".join(f"{name} = '{text}'\n" for name, text in texts.items())}
+    options |= settings.options
     promotes = settings.failover and index == 1
+    if promotes and settings.fence:
+        options["synchronous_standby_names"] = ""  # nobody follows it, so its commits would wait for ever
+    texts = {name: as_text(value, ("off", "on")).translate(_ESCAPES) for name, value in options.items()}
+    files = {"postgresql.auto.conf": "".join(f"{name} = '{text}'\n" for name, text in texts.items())}
     migrations = paths_of(settings.migrations)
     arguments = ["sh", "-c", _FAILOVER, hosts[0]] if promotes else ["postgres", "-D", "/data"]
     if settings.remove_lock_file:

@@ -50,7 +50,8 @@ class ServerSettings(Parameters):
 
 
 S = TypeVar("S", bound=ServerSettings)
-_NOT_FOR_CLIENTS = {*ServerSettings.model_fields, "migrations"}
+_NOT_FOR_CLIENTS = {*ServerSettings.model_fields, "migrations", "repair_aof"}
+_ONLY_IF_SET = {"fence"}  # a further variable would move the stack of a client, and with it old fingerprints
 
 
 def as_text(value: Value, words: tuple[str, str] = ("false", "true")) -> str:
@@ -104,7 +105,8 @@ def recipe(
 
     def build(system: System[Any]) -> None:
         chosen, hosts = system.parameters, [server.replace("/", "-").lower() for server in system.servers]
-        own = {key.upper(): as_text(value) for key, value in chosen if key not in _NOT_FOR_CLIENTS}
+        hidden = _NOT_FOR_CLIENTS | (_ONLY_IF_SET - chosen.model_fields_set)
+        own = {key.upper(): as_text(value) for key, value in chosen if key not in hidden}
         put_command(
             system, partial(command_of, chosen, hosts), client_of(chosen),
             client_environment={"SERVERS": ",".join(hosts), **own}, client_as=chosen.client_as,

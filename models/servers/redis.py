@@ -5,12 +5,20 @@ from collections.abc import Sequence
 from models.servers.recipe import ServerSettings, Value, as_text, recipe
 from sim.programs import Command
 
+_REPAIR = """
+for file in "$0/$1" "$0/$2"; do [ -e "$file" ] && echo y | redis-check-aof --fix "$file"; done
+shift 2
+exec "$@"
+"""
+
 
 class Settings(ServerSettings):
     """`options` are lines of redis.conf. The first server starts as the master, and the others as its replicas."""
 
     sentinels: bool = False
     """Whether every node also runs a Sentinel, which the clients ask for the master."""
+    repair_aof: bool = False
+    """Whether each start first runs `redis-check-aof --fix`. Redis refuses a log in which a power cut left zeros."""
 
 
 def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
@@ -29,12 +37,16 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
             "sentinel failover-timeout main 3000\n"
         ) + "".join(f"sentinel known-replica main {{ip:{host}}} 6379\n" for host in hosts[1:])
         arguments = ["sh", "-c", "redis-server /data/sentinel.conf --sentinel & exec redis-server /data/redis.conf"]
+    if settings.repair_aof:
+        name = options.get("appendfilename", "appendonly.aof")  # before Redis 7, the log is this one file
+        files_of_log = f"{options.get('appenddirname', 'appendonlydir')}/{name}.manifest", str(name)
+        arguments = ["sh", "-c", _REPAIR, str(options.get("dir", "/data")), *files_of_log, *arguments]
     return Command(
         arguments,
         files=files,
         ready="Ready to accept connections",
         leader=("Running mode=standalone|MASTER MODE enabled", "Connecting to MASTER"),
-        helpers=["redis-server"],
+        helpers=["redis-server", *["redis-check-aof"] * settings.repair_aof],
     )
 
 

@@ -9,6 +9,9 @@ import asyncpg
 from models.servers.clients.cluster import servers
 from models.servers.clients.list_append import Step, draw_steps
 
+_GET = "select value from kv where key = $1"
+_FENCE = "pg_logical_emit_message(true, 'fence', '')"
+"""Only a transaction that has written to the log waits for the synchronous standby."""
 _PUT = "insert into kv values ($1, $2) on conflict (key) do update set value = excluded.value"
 _APPEND = (
     "insert into lists values ($1, array[$2]) on conflict (key) do update set items = lists.items || excluded.items"
@@ -23,6 +26,7 @@ class Client:
 
     def __init__(self) -> None:
         self._connection: Any = None
+        self._fences = os.environ.get("FENCE") == "true"
 
     async def _connect(self) -> Any:
         if self._connection is None:
@@ -34,7 +38,7 @@ class Client:
         return self._connection
 
     async def get(self, key: str) -> object:
-        return await (await self._connect()).fetchval("select value from kv where key = $1", key)
+        return await (await self._connect()).fetchval(f"select ({_GET}), {_FENCE}" if self._fences else _GET, key)
 
     async def put(self, key: str, value: str) -> None:
         await (await self._connect()).execute(_PUT, key, value)
@@ -50,6 +54,8 @@ class Client:
                     done.append(
                         (verb, key, await connection.fetchval("select items from lists where key = $1", key) or [])
                     )
+            if self._fences:
+                await connection.execute(f"select {_FENCE}")
         return done
 
     async def close(self) -> None:

@@ -107,3 +107,31 @@ def test_every_command_works_on_a_real_server(
     assert sim("sweep", *scenario, "--seeds", "4", "--jobs", "2")[0] == 1
     assert "crash" in sim("explain", *scenario)[1]
     assert "crash" in sim("shrink", *scenario, "--runs", "15")[1]
+
+
+@pytest.mark.parametrize(
+    ("repair", "sync", "failed"),
+    [(False, "always", ["recovery"]), (True, "always", []), (True, "no", ["linearizable"])],
+)
+def test_a_repair_of_the_log_lets_redis_start_and_hides_no_lost_write(
+    repair: bool, sync: str, failed: list[str]
+) -> None:
+    parameters = {"repair_aof": repair, "options": {"appendonly": True, "appendfsync": sync}}
+    after = {"call": "write", "file": "*.incr.aof", "nth": 4}
+    scenario = load(path_of("redis-swarm")).with_(
+        systems={"kv": {"model": "redis", "nodes": 1, "parameters": parameters}}, nemesis="", duration="4s",
+        settle="500ms", recovery={"within": "2s"},
+        faults=[{"after": after, "times": 8, "for": "10ms", "crash": {"disk": "reordered"}}],
+    )  # fmt: skip
+    assert [verdict.check for verdict in run(scenario).failed] == failed
+
+
+@pytest.mark.parametrize(("standby", "verdict"), [("n2", "pass"), ("", "fail")])
+def test_a_synchronous_standby_fences_the_old_primary(standby: str, verdict: str) -> None:
+    parameters = {"failover": True, "fence": True, "options": {"synchronous_standby_names": standby}}
+    scenario = load(path_of("postgres-failover")).with_(
+        systems={"db": {"model": "postgres", "nodes": 2, "parameters": parameters}}, duration="10s",
+        workload={"clients": 2, "rate": "10/s", "keys": 1, "timeout": "500ms"},
+        faults=[{"at": "1s", "for": "8s", "partition": {"groups": [["n1", "c1"], ["n2", "c2"]]}}],
+    )  # fmt: skip
+    assert run(scenario).verdict == verdict
