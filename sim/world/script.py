@@ -61,15 +61,15 @@ class Script:
     origin: Callable[[], int] = field(default=lambda: 0, repr=False, compare=False)
     phases: tuple[Phase, ...] = ()
 
-    def steps(self, stream: Stream) -> Iterator[Step]:
-        """Yield the steps. `stream` is the client's random stream."""
+    def steps(self, stream: Stream, *, serial: int = 0) -> Iterator[Step]:
+        """Yield the steps. `stream` is the client's random stream, and values are numbered from `serial` + 1."""
         if self.literal is not None:
             for step in self.literal:
                 self.taken.append((max(self.now(), step.at_ns or 0), step))
                 yield step if step.at_ns is None else replace(step, at_ns=self.origin() + step.at_ns)
             return
         gaps = Exponential(1000 * SECOND // self.rate_mhz)
-        serial, last_read = 0, None
+        last_read = None
         while True:
             serial += 1
             wait = gaps.draw(stream) // (self.surge if self.now() < self.surge_until_ns else 1)

@@ -59,7 +59,8 @@ class WorkloadRunner(Supervised):
     def _begin_workload(self) -> dict[str, Callable[..., Any]]:
         """Prepare for a new process, and return the calls that it may make."""
         if self.script is not None and self._steps is None:
-            self._steps = replace(self.script, mix=self._mix).steps(self.random.child("script"))
+            used = len(self.script.taken)  # before the node restarted
+            self._steps = replace(self.script, mix=self._mix).steps(self.random.child("script"), serial=used)
         self._operation_timer = self.timer(self.next_operation)
         return {
             "call": self._record_call,

@@ -351,3 +351,11 @@ def test_a_server_is_told_what_cannot_be_recorded(project, arg, found):
     project.write(own_load=OWN_LOAD.replace("http.HTTPMethod.GET", "1").replace("op.ok", "str") % arg)
     with pytest.raises(Exception, match=f"own_load.py:5: sim.operation got {found}"):
         project.run(systems={"s": system(main="own_load:main")})
+
+
+@pytest.mark.slow
+def test_a_client_that_restarts_repeats_no_unique_value(project):
+    project.write(shop=SHOP)
+    result = project.run(**SCENARIO, faults=[{"at": "1s", "for": "10ms", "crash": {"nodes": "c1", "disk": "keep"}}])
+    orders = [op.arg["order"] for op in result.history.ops if op.f == "checkout"]
+    assert len(set(orders)) == len(orders) > 10
