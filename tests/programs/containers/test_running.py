@@ -76,6 +76,13 @@ def test_a_deployment_keeps_the_volumes_but_not_the_layer(tmp_path, sync, after_
     assert lines(result) == ["a b c old x 755", "a b c old y 755", after_cut]
 
 
+def test_a_deployment_renews_the_folders_above_a_volume(tmp_path):
+    script = "echo $(stat -c %a / /var /var/v); chmod 700 / /var /var/v; sleep 99"
+    top = {"count_from": "boot", "duration": "3s", "faults": [{"at": "1s", "deploy": {}}]}
+    result = in_container(tmp_path, script, {"var/v/x": ""}, None, top, volumes="/var/v", init=True)
+    assert lines(result) == ["755 755 755", "755 755 700"]
+
+
 @pytest.mark.parametrize("fault", [{"rollback": {"nodes": "n1"}}, {"byzantine": {"nodes": "n1", "twin": {}}}])
 def test_a_copy_of_the_disk_has_the_layer_of_its_moment(tmp_path, fault):
     script = "echo $(ls /d) $(cat /d/*); [ -e /d/a ] && mv /d/a /d/z; sleep 1.5; rm /d/b; echo more >> /d/z; sleep 99"

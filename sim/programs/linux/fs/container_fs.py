@@ -36,6 +36,7 @@ class ContainerRoot:
         self._last_device = _FIRST_DEVICE
         if is_replaced := layer.lower.is_outdated:
             layer.lower.discard_layer(layer.disk.volume)
+            layer.root.attributes = layer.root.original.attributes
         self.root = root = layer.root
         root.read_only = read_only
         root.mounted["proc"] = generate(partial(proc_tree, kernel), root, "proc")

@@ -9,7 +9,7 @@ import os
 import stat
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from errno import EBUSY, EFBIG, EXDEV
 from io import FileIO
 from posix import listdir, lstat, readlink  # during a run, the functions of `os` are wrapped by the guard
@@ -97,6 +97,7 @@ class Lower:
     def __init__(self, image: Image, attributes: dict[int, Attributes]) -> None:
         self._attributes = attributes
         self.originals: dict[int, Original] = {}  # by inode number, which a copy of the disk keeps
+        self._first_attributes: dict[int, Attributes] = {}  # of directories
         self.root = self.adopt("/", InImage(image))
         self.mounts: set[str] = set()
         """The paths, without links, that are no part of the writable layer."""
@@ -111,7 +112,9 @@ class Lower:
             return (path + "/").startswith(prefixes)
 
         def forget_below(directory: Inode, prefix: str) -> None:
-            seen = self.originals[directory.number].seen
+            original = self.originals[directory.number]
+            original.attributes = self._attributes[directory.number] = replace(self._first_attributes[directory.number])
+            seen = original.seen
             for name, inode in [entry for entry in seen.items() if not is_mounted(prefix + entry[0])]:
                 if inode is not None and any(path.startswith(f"{prefix}{name}/") for path in prefixes):
                     forget_below(inode, f"{prefix}{name}/")
@@ -131,6 +134,8 @@ class Lower:
         inode = Inode(number_of(path))
         self.originals[inode.number] = original
         self._attributes[inode.number] = original.attributes
+        if stat.S_ISDIR(original.attributes.mode):
+            self._first_attributes[inode.number] = replace(original.attributes)
         return inode
 
     def content(self, inode: Inode) -> bytes:
