@@ -13,7 +13,7 @@ a rank for each kind of step, which is better for rare kinds, and accepts ever w
 """
 
 import re
-from collections import Counter
+from collections import Counter, OrderedDict, defaultdict
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -113,7 +113,7 @@ class EventTrigger:
         self._server_set = frozenset(self.servers)
         self.world.subscribe((Event,), self._on_event)
         self.world.file_call_observers.append(self._on_call)
-        self._last_seen_ns: dict[tuple[StepName, str, str], int] = {}
+        self._last_seen_ns: dict[tuple[StepName, str], OrderedDict[str, int]] = defaultdict(OrderedDict)
         self.world.output_observers.append(lambda node, line: self._on_step("output", node, gist(line, 4)))
         self.world.send_observers.append(self._on_send)
 
@@ -157,11 +157,13 @@ class EventTrigger:
     def _on_step(self, step: StepName, node: str, what: str) -> None:
         kind, now = (step, self.world.nodes[node].system, what), self.world.now
         self.counts[kind] += 1
-        self._last_seen_ns[kind] = now
+        recent = self._last_seen_ns[kind[:2]]  # encrypted messages are each of a kind of their own
+        recent[what] = now
+        recent.move_to_end(what)
+        while now - next(iter(recent.values())) >= _RECENT:
+            recent.popitem(last=False)
         if waits := [wait for wait in self.waiting if wait.aim.step == step and node in wait.nodes]:
-            self._last_seen_ns = {other: at for other, at in self._last_seen_ns.items() if now - at < _RECENT}
-            rivals = sum(other[:2] == kind[:2] for other in self._last_seen_ns)
-            self._fire([wait for wait in waits if self._accepts(wait, kind, rivals)], node)
+            self._fire([wait for wait in waits if self._accepts(wait, kind, len(recent))], node)
 
     def _accepts(self, wait: _Wait, kind: tuple[str, ...], rivals: int) -> bool:
         """The best of `rivals` kinds passes after about a quarter of the wait, and nearly any kind at its end."""

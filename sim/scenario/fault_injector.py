@@ -75,6 +75,7 @@ class FaultInjector:
         """Maps a time to the positions of the faults that heal then."""
         self._trigger_counts: dict[str, int] = {}  # by fault id: how often its `after` event has triggered it
         self._trigger: EventTrigger | None = None
+        self._aiming: set[str] = set()  # the ids of the aimed faults that wait
         self.trunk_ns: int | None = None
         """If it is set, the faults after this time are left to `branch`."""
 
@@ -142,6 +143,7 @@ class FaultInjector:
             reason = f"no {' '.join(planned.aim.nodes)}"
             self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
             return
+        self._aiming.add(planned.id)
         self._trigger.wait(planned.aim, partial(self._fire, planned, occurrence), nodes)
 
     def _wait_for(self, planned: PlannedFault, event: str) -> None:
@@ -163,6 +165,7 @@ class FaultInjector:
         world = self._world
         if world.now >= self._settle_start_ns:
             return
+        self._aiming.discard(planned.id)
         kind = type(planned.fault).verb
         stream = world.stream("fault", planned.id, occurrence)
         context = FaultContext(
@@ -246,6 +249,9 @@ class FaultInjector:
                     reason = f"no output{suffix} contained {str(planned.after)!r}"
                 elif isinstance(planned.after, AwaitedCall):
                     reason = planned.after.why_missed
+                self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
+            elif planned.id in self._aiming and not planned.id.startswith("nemesis-"):
+                reason = "it still waited for its `aim` when the faults ended"
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
         heal_all(
             [

@@ -178,6 +178,7 @@ class Machine:
         """Return a machine for the second copy of a node. It has the same address and a copy of the disk."""
         clone = type(self)(node)
         clone._random = self._random  # the same numbers again would repeat the ids of old connections
+        clone.lookup_faults = self.lookup_faults
         self.snapshot_disk()(clone)
         return clone
 

@@ -145,3 +145,16 @@ def test_an_older_fault_of_a_user_keeps_its_verb(monkeypatch):
 def test_mistakes_are_named(talk, fault, message):
     with pytest.raises(ScenarioErrors, match=message):
         talk({"at": "1s", **fault})
+
+
+def test_a_fault_whose_aim_never_comes_is_reported_as_skipped(project):
+    faults = [{"id": f"in-{n}", "at": "10ms", "pause": {}, "aim": {"within": f"{n}s", "step": "file"}} for n in (1, 5)]
+    result = project.run(systems={"s": system(command="sleep 9")}, faults=faults, settle="500ms")
+    assert ([one.id for one in result.fired], [one.id for one in result.skipped]) == (["in-1"], ["in-5"])
+
+
+def test_the_lookups_of_a_twin_fail_too(project):
+    script = "sleep 0.5; getent ahostsv4 n2 > /dev/null; echo $?; sleep 9"
+    faults = [{"at": "10ms", "byzantine": {"nodes": "n1", "twin": {}}}, {"at": "20ms", "dns": {"nodes": "n1"}}]
+    result = project.run(systems={"s": system(2, command=["sh", "-c", script])}, faults=faults, settle="500ms")
+    assert [line for _, node, line in result.printed if node == "n1"] == ["2", "2"]
