@@ -20,7 +20,7 @@ from sim.explore.row import RunSummary
 from sim.explore.sweeps.seeds import SEED_LIMIT, NoSeeds, cross_product, parse_seeds, parse_vary_option
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.summary import SweepSummary, summarise, sweep_exit_status
-from sim.explore.sweeps.sweep import Sweep, sweep
+from sim.explore.sweeps.sweep import CannotRun, Sweep, sweep
 from sim.output import status
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.folders import folders_near
@@ -87,6 +87,8 @@ def _run(arguments: argparse.Namespace, spec: SweepSpec) -> Sweep:
         return report_worker_errors(
             lambda: sweep(spec, executor_of(arguments), file, lambda state: progress.show(progress_line(state)))
         )
+    except CannotRun as error:
+        raise UsageError(str(error), status.CRASHED, with_program_name=False) from None
     except ScenarioErrors as error:
         raise UsageError(str(error), with_program_name=False) from None
     finally:
@@ -134,6 +136,7 @@ def _build_spec(arguments: argparse.Namespace, loaded: LoadedScenario) -> SweepS
         import_paths,
         coverage,
         arguments.needs,
+        stop_if_broken=True,
     )
 
 

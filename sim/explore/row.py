@@ -74,6 +74,8 @@ class RunSummary:
     """The virtual time from which the scenario's times count. It is not saved."""
     moments: tuple[tuple[int, int], ...] = ()
     """(feature, time since the origin) of the first time that the run did each thing. It is not saved."""
+    cannot_run: bool = False
+    """Whether a real program could not run, before any fault. It is not saved."""
 
     @property
     def failed(self) -> bool:
@@ -165,7 +167,7 @@ def crash_summary(
     kind = failure_of_crash(site)
     return RunSummary(
         varied_overrides, seed, "crashed", failures=(kind,), check=CRASH_CHECK, detail=detail, violation_ns=site.t_ns,
-        virtual_ns=site.t_ns, wall_s=wall_s, cpu_s=cpu_s,
+        virtual_ns=site.t_ns, wall_s=wall_s, cpu_s=cpu_s, cannot_run=site.cannot_run,
     )  # fmt: skip
 
 

@@ -234,6 +234,7 @@ class Supervised(Actor):
     def _abort_error(self, reason: str, output: Sequence[str] = ()) -> ModelCrash:
         """Build the exception that aborts the run. `output` replaces the program's own."""
         site = CrashSite(reason, self._program, self.name, self._node.kernel.now, frames=())
+        site = replace(site, cannot_run=not self._node._world.has_seen_fault)
         return ModelCrash(replace(site, program_output=tuple((output or self.output())[-_OUTPUT_LINES_MAX:])))
 
     # Output.

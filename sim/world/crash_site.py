@@ -28,6 +28,8 @@ class CrashSite:
     """The last lines that the actor printed."""
     program_output: tuple[str, ...] | None = None
     """What a real program printed, if the error is that it cannot run. Otherwise None."""
+    cannot_run: bool = False
+    """Whether a real program has given this error before any fault."""
 
     def with_output(self, printed: Sequence[tuple[int, str, str]]) -> "CrashSite":
         """Add the node's last lines. The error of a real program has no frames, and quotes its output itself."""

@@ -23,7 +23,7 @@ from sim.scenario.swarm import drawn_parameters, with_parameters
 
 SCHEMA_VERSION = 1
 
-_NOT_SAVED = ("input_order_hash", "origin_ns", "moments")  # only searching and shrinking need them
+_NOT_SAVED = ("input_order_hash", "origin_ns", "moments", "cannot_run")
 _SIDE_TABLES = {"skip_counts": ("skips", "counts"), "warnings": ("notes", "notes")}
 """Field -> (table, column). These tables are optional, so files of earlier releases have the same layout."""
 # The columns hold the other fields of `RunSummary`. Some have shorter names than their fields.

@@ -39,6 +39,8 @@ class SweepSpec:
     """Record which behaviours each run shows. This requires the trace of each run."""
     find_needs: bool = False
     """Group failures by the kinds of fault that they need. With `nemesis: auto` that is always done."""
+    stop_if_broken: bool = False
+    """Raise CannotRun if a program cannot run in any of the first seeds, before any fault."""
 
 
 class SweepTasks:

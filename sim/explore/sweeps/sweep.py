@@ -15,6 +15,7 @@ from sim.execution.identity import current_code_version, user_modules_of
 from sim.execution.result import Run
 from sim.execution.running import run
 from sim.explore.case import SeededScenario
+from sim.explore.commands import reproduce_command
 from sim.explore.row import RunSummary
 from sim.explore.sweeps.needs import Need, find_needs
 from sim.explore.sweeps.results import ResultsFile, SweepKey, inputs_hash, scenario_hash
@@ -26,6 +27,8 @@ from sim.scenario.loader import load_text
 
 if TYPE_CHECKING:
     from sim.explore.sweeps.summary import FailureGroup
+
+_BROKEN_SEEDS = 5
 
 
 @dataclass(frozen=True)
@@ -93,6 +96,10 @@ class WorkerLoadError(Exception):
     """A worker could not load the scenario."""
 
 
+class CannotRun(Exception):
+    """The installation or the scenario is broken, so further seeds would tell nothing."""
+
+
 def sweep(
     spec: SweepSpec,
     executor: str = "serial",
@@ -143,6 +150,7 @@ class SweepRunner:
             row
             for row in results.rows(self._key)
             if _is_reusable(row) and (row.coverage_features or not needs_features)
+            if not any(one.anomaly == "program" for one in row.failures)  # the installation may have been mended
         ]
         self._saved = {(row.varied_overrides, row.seed): row for row in rows}
         others = results.other_keys(self._key)
@@ -203,6 +211,19 @@ class SweepRunner:
             for row in task_result.rows:
                 self._record(row)
             self._report_progress()
+            if self._spec.stop_if_broken:
+                self._raise_if_broken()
+
+    def _raise_if_broken(self) -> None:
+        spec, seeds = self._spec, self._spec.seeds[:_BROKEN_SEEDS]
+        rows = (self._rows.get((point, seed)) for point in spec.points for seed in seeds)
+        if len(seeds) == _BROKEN_SEEDS and all(row and row.cannot_run for row in rows):
+            first = self._rows[spec.points[0], seeds[0]]
+            raise CannotRun(
+                f"{first.failures[0].sentence}: {first.detail}\n"
+                f"  The sweep has stopped, because its first {len(seeds)} seeds all ended before any fault.\n"
+                f"  Reproduce  {reproduce_command(spec.loaded, first.seed, first.varied_overrides)}"
+            )
 
     def _find_needs(self, pool: WorkerPool) -> None:
         def rerun(case: SeededScenario) -> tuple[RunSummary, ...]:

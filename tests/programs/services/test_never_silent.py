@@ -6,11 +6,13 @@ import sqlite3
 import subprocess
 import sys
 from contextlib import closing
+from unittest.mock import Mock
 
 import pytest
 
 from sim.cli import main
 from sim.programs.health import excerpt
+from sim.programs.linux.x86_64.build import Unavailable
 from sim.world.crash_site import ModelCrash
 from tests.programs.linux.running import compile_c, needs_linux
 from tests.programs.services.running import system
@@ -59,12 +61,25 @@ def test_a_sweep_shows_each_kind_of_note_also_from_its_database(project, capsys)
 
 def test_a_sweep_does_not_blame_the_engine_for_a_program_that_cannot_run(project, capsys):
     project.load(systems={"s": system(command=["sh", "-c", "nonesuch"], supervisor="always")}, nemesis="auto")
-    assert main(["sweep", "scenario.yaml", "--seeds", "6", "--jobs", "1"]) == 3
+    assert main(["sweep", "scenario.yaml", "--seeds", "4", "--jobs", "1"]) == 3
     out = capsys.readouterr().out
-    assert "6 crashed" in out
+    assert "4 crashed" in out
     assert "sh cannot run" in out
     assert "nonesuch: not found" in out
     assert "engine" not in out
+
+
+def test_a_sweep_stops_at_a_broken_installation_and_does_not_reuse_its_crashes(project, capsys, monkeypatch):
+    project.load(systems={"s": system(command="sh -c 'echo up; sleep 9'")}, checks=[{"never-prints": "PANIC"}])
+    command = ["sweep", "scenario.yaml", "--executor", "serial", "--resume", "--seeds"]
+    with monkeypatch.context() as broken:
+        broken.setattr("sim.programs.linux.x86_64.tracee.Launcher.launch", Mock(side_effect=Unavailable("no ptrace")))
+        assert main([*command, "1000"]) == 3
+    out, error = capsys.readouterr()
+    assert not out
+    assert "sh cannot run: no ptrace\n" in error
+    assert "sim run scenario.yaml --seed 1" in error
+    assert main([*command, "5"]) == 0
 
 
 def test_a_mistyped_command_is_not_restarted_for_the_whole_run(project):
