@@ -8,9 +8,8 @@ import os
 import platform
 import sys
 import threading
-import time
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
@@ -18,6 +17,7 @@ from typing import Final, TypeVar
 
 from sim.execution.result import Run
 from sim.execution.running import Running, run
+from sim.programs import cpu_time
 from sim.scenario.choices import with_seed_choices
 from sim.scenario.deployment import client_names, suits_snapshots
 from sim.scenario.loader import LoadedScenario
@@ -92,12 +92,13 @@ class Snapshot:
             raise
 
     def branch(self, course: Course, summarise: Callable[[Run], T]) -> tuple[T, str, str, float]:
-        """Call this in a copy. Returns the summary, the verdict, the fingerprint and the simulator's processor time."""
+        """Call this in a copy. Returns the summary, the verdict, the fingerprint and the reported processor time."""
+        before_s = cpu_time.reported_s()
         self._running.branch(course.loaded, course.seed)
         result = self._running.finish()
         may_have_hit_limit = self._running.world.kernel.sequence > course.scenario.limits.events  # it was counted anew
         verdict = "unknown" if may_have_hit_limit else result.verdict
-        return summarise(result), verdict, result.fingerprint, time.process_time()
+        return summarise(result), verdict, result.fingerprint, cpu_time.reported_s() - before_s
 
     def close(self) -> None:
         with suppress(Exception):  # its programs die with the thread that has started them
@@ -115,8 +116,6 @@ class Snapshots:
         self.refusals: list[str] = []
         """Why snapshots have failed since one last worked."""
         self.restored = 0
-        self.cpu_s = 0.0
-        """The processor time of the forked simulators."""
 
     def run(
         self,
@@ -126,20 +125,26 @@ class Snapshots:
         *,
         keep_trace: bool = False,
         confirm: bool = True,
+        limit: Callable[[], AbstractContextManager[None]] = nullcontext,
     ) -> T:
-        """Return `summarise(run(loaded, seed))`, which must be picklable. `confirm` repeats every failure of a copy."""
+        """Return `summarise(run(loaded, seed))`, which must be picklable. `confirm` repeats every failure of a copy.
+
+        The copy and the repetition each get a `limit` of their own.
+        """
         fingerprint = ""
         if self._is_enabled and len(self.refusals) < _REFUSALS_MAX and suits_snapshots(loaded.scenario):
             course = Course(loaded, seed, keep_trace)
             is_worthwhile = not confirm or self._passes >= PASSES_BEFORE or bool(course.scenario.reseed)
-            answer = self._from_snapshot(course, summarise) if is_worthwhile else None
+            with limit():
+                answer = self._from_snapshot(course, summarise) if is_worthwhile else None
             self._previous = course
             if answer is not None:
                 summary, verdict, fingerprint = answer
                 is_trusted = verdict == "pass" or (verdict == "fail" and not confirm)
                 if is_trusted and (self.restored - 1) % AUDIT_ONE_IN:
                     return summary
-        result = run(loaded, seed, keep_trace=keep_trace)
+        with limit():
+            result = run(loaded, seed, keep_trace=keep_trace)
         self._passes = self._passes + 1 if result.verdict == "pass" else 0
         return summarise(self._distrust(result) if fingerprint not in ("", result.fingerprint) else result)
 
@@ -167,7 +172,7 @@ class Snapshots:
         while len(self._kept) > SNAPSHOTS_MAX or sum(one.world.size_bytes for one in self._kept) > BYTES_MAX:
             self._kept.pop(0).close()
         self.restored += 1
-        self.cpu_s += cpu_s
+        cpu_time.report(cpu_s)
         return summary, verdict, fingerprint
 
     def _best_for(self, course: Course) -> Snapshot | None:

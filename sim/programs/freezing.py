@@ -11,7 +11,7 @@ import pickle
 import signal
 import warnings
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from multiprocessing import Pipe
 from pathlib import Path
 from typing import TypeVar
@@ -129,11 +129,12 @@ class FrozenWorld:
         """Call `action` in a forked simulator with a world of its own. After any exception, close the frozen world."""
         with ExitStack() as stack:
             pids: list[list[int]] = []
+            groups = stack.enter_context(closing(_Groups()))
             for kernel in self._kernels:
                 pids.append([])
                 for process in kernel.processes:
                     pids[-1].append(pid := process.fork())
-                    stack.callback(_kill_and_reap, -pid)
+                    groups.add(pid)
             reader, writer = map(stack.enter_context, Pipe(duplex=False))
             with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # a watchdog is a thread
                 child = os.fork()
@@ -145,7 +146,7 @@ class FrozenWorld:
             stack.callback(_kill_and_reap, child)
             writer.close()
             while not reader.poll(_POLL_S):
-                pass
+                groups.reap()
             answer: T | CannotCopy = reader.recv()
         if isinstance(answer, CannotCopy):
             raise answer
@@ -161,9 +162,28 @@ class FrozenWorld:
             for channel in self._channels:
                 channel.move_to_copy()
                 cpu_affinity.pin(channel.pid)
-            return pickle.dumps(action())
+            answer = action()
+            if any(one._kernel._launcher.has_shown_copy for one in self._kernels):
+                raise CannotCopy("a program has looked at its mappings, which differ in a copy")
+            return pickle.dumps(answer)
         except Exception as error:
             return pickle.dumps(CannotCopy(repr(error)))
+
+
+class _Groups(set[int]):
+    """The process groups of a copy. Whatever its programs start is our child, and holds an id until we reap it."""
+
+    def reap(self) -> None:
+        for group in [*self]:
+            try:
+                while os.waitpid(-group, os.WNOHANG)[0]:
+                    pass
+            except ChildProcessError:  # its id is no longer ours
+                self.remove(group)
+
+    def close(self) -> None:
+        for group in self:
+            _kill_and_reap(-group)
 
 
 def _kill_and_reap(pid: int) -> None:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from contextlib import chdir, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 
 from sim.execution.identity import CodeVersion, current_code_version
@@ -19,6 +19,7 @@ from sim.execution.snapshots import Snapshots
 from sim.explore.coverage import coverage_features_of, input_order_hash_of, moments_of
 from sim.explore.row import RunSummary, crash_summary, summarise_run, timeout_summary
 from sim.explore.workers.watchdog import OutOfTime, Watchdog
+from sim.programs import cpu_time
 from sim.programs.containers.pins import Pins
 from sim.scenario.deployment import runs_programs
 from sim.scenario.loader import LoadedScenario, load_text
@@ -175,8 +176,8 @@ def run_seed(
     confirm_failures: bool = True,
 ) -> RunSummary:
     """Run one seed. An exception or a timeout also gives a summary."""
-    wall_start_s, cpu_start_s = time.perf_counter(), time.thread_time()
-    copies_start_s = snapshots.cpu_s if snapshots else 0
+    wall_start_s, cpu_start_s = time.perf_counter(), _cpu_s()
+    limit = partial(Watchdog, timeout_s)
 
     def summarise(result: Run) -> RunSummary:
         end = loaded.scenario.duration if result.loaded is None else result.loaded.scenario.duration
@@ -186,19 +187,20 @@ def run_seed(
         return replace(row, moments=moments_of(result)) if collect_moments else row
 
     try:
-        with Watchdog(timeout_s):
-            if snapshots is None:
+        if snapshots is None:
+            with limit():
                 row = summarise(run(loaded, seed, keep_trace=collect_coverage))
-            else:
-                row = snapshots.run(loaded, seed, summarise, keep_trace=collect_coverage, confirm=confirm_failures)
+        else:
+            row = snapshots.run(
+                loaded, seed, summarise, keep_trace=collect_coverage, confirm=confirm_failures, limit=limit
+            )
     except OutOfTime:
-        return timeout_summary(
-            varied_overrides, seed, time.perf_counter() - wall_start_s, time.thread_time() - cpu_start_s
-        )
+        row = timeout_summary(varied_overrides, seed, time.perf_counter() - wall_start_s, 0)
     except (Exception, SystemExit) as error:
         site = error.site if isinstance(error, ModelCrash) else find_crash_site(error, 0)
-        return crash_summary(
-            site, varied_overrides, seed, time.perf_counter() - wall_start_s, time.thread_time() - cpu_start_s
-        )
-    cpu_s = time.thread_time() - cpu_start_s + (snapshots.cpu_s - copies_start_s if snapshots else 0)
-    return replace(row, wall_s=time.perf_counter() - wall_start_s, cpu_s=cpu_s)
+        row = crash_summary(site, varied_overrides, seed, 0, 0)
+    return replace(row, wall_s=time.perf_counter() - wall_start_s, cpu_s=_cpu_s() - cpu_start_s)
+
+
+def _cpu_s() -> float:
+    return time.thread_time() + cpu_time.children_s()

@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 from dataclasses import astuple, dataclass
-from errno import EACCES, EEXIST, EINVAL, EIO, ENODEV, ENOENT, ENOMEM, ENOSPC, ENOSYS
+from errno import EACCES, EEXIST, EFAULT, EINVAL, EIO, ENODEV, ENOENT, ENOMEM, ENOSPC, ENOSYS
 from mmap import MAP_ANONYMOUS, MAP_SHARED, PROT_EXEC, PROT_READ, PROT_WRITE
 from typing import TYPE_CHECKING
 
@@ -62,7 +62,12 @@ def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: In
             return sys_mremap(thread, address, size, new_size, 0, 0)
         flags |= _MREMAP_FIXED
         target = thread.real.free_address(new_size)
-    start = thread.real.call("mremap", address, size, new_size, flags, target)
+    try:
+        start = thread.real.call("mremap", address, size, new_size, flags, target)
+    except Errno as error:
+        if error.code == EFAULT and size > PAGE:  # it may span two mappings
+            thread.real.note_bounds_shown()
+        raise
     for old in reversed(thread.process.space.shared):
         if old.start <= address < old.end and thread.real.is_shared(start):  # munmap leaves its record behind
             return _record(thread, start, new_size, old.backing, old.offset + address - old.start)

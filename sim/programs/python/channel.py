@@ -8,10 +8,13 @@ import os
 import signal
 import socket
 import struct
+import sys
 import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, NoReturn
+
+from sim.programs import cpu_time
 
 BUSY_LIMIT_S = 10.0
 """How many seconds a program may compute, or sleep in C code, without blocking, from the watchdog's first check."""
@@ -26,6 +29,27 @@ class ProgramFailed(Exception):
     """The program cannot run in the simulator. The message gives the location and the reason."""
 
 
+def _lifeline(pid: int) -> list[int]:
+    """Return the ends of a pipe. When either is closed, also by our own death, Linux kills the process: fcntl(2).
+
+    A child in a busy loop would never see the end of its socket.
+    """
+    if sys.platform != "linux":
+        return []
+    import fcntl
+    import resource
+
+    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))  # there may be hundreds of clients
+    ends = [*os.pipe()]
+    with suppress(ProcessLookupError):
+        for end in ends:
+            fcntl.fcntl(end, fcntl.F_SETOWN, pid)
+            fcntl.fcntl(end, fcntl.F_SETSIG, signal.SIGKILL)
+            fcntl.fcntl(end, fcntl.F_SETFL, os.O_ASYNC)
+    return ends
+
+
 class Channel:
     """Exchanges frames with the process `pid`. A frame is a four-byte length followed by a marshalled value."""
 
@@ -36,6 +60,11 @@ class Channel:
         self.pid = 0
         self.is_filtered = False
         """Whether the kernel accepted the seccomp filter of the process."""
+        self._lifeline: list[int] = []
+
+    def adopt(self, pid: int) -> None:
+        """Name the process at the other end, which must not outlive this channel."""
+        self.pid, self._lifeline = pid, _lifeline(pid)
 
     def send(self, message: Any) -> None:
         body = marshal.dumps(message)
@@ -110,8 +139,12 @@ class Channel:
         with far_end, self._stream:
             socket.send_fds(self._stream, [b"x"], [far_end.fileno()])
         self._stream = Channel(own_end)._stream
-        self.pid = self.receive()
+        self.adopt(self.receive())
 
     def close(self) -> None:
-        """Close the socket. The child reads end-of-file and exits without any cleanup, as if killed."""
+        """End the child without any cleanup."""
+        if self._lifeline:
+            cpu_time.report(self.cpu_time())
+        while self._lifeline:
+            os.close(self._lifeline.pop())
         self._stream.close()

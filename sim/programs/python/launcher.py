@@ -78,7 +78,8 @@ class ForkServer:
                 parent_end.close()
                 raise ProgramFailed(f"the fork server for {self._entry_points[0]} has exited") from None
         channel = Channel(parent_end)
-        channel.pid, channel.is_filtered = channel.receive()
+        pid, channel.is_filtered = channel.receive()
+        channel.adopt(pid)
         cpu_affinity.pin(channel.pid)
         channel.send(startup)
         return channel

@@ -1,7 +1,10 @@
 """A run that starts from a snapshot is the run that starts from nothing."""
 
 import os
-from contextlib import closing
+import select
+import signal
+import time
+from contextlib import closing, nullcontext, suppress
 from operator import attrgetter
 from pathlib import Path
 
@@ -16,7 +19,10 @@ from sim.explore.shrink import ShrinkBudget, shrink
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.sweep import sweep
 from sim.explore.workers import worker
+from sim.programs import freezing
+from sim.programs.python.channel import Channel
 from sim.world.units import MS, SECOND
+from tests.programs.containers.building import base, write_layout
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers, system
 
@@ -171,6 +177,78 @@ def test_memory_is_bounded(snapshots, echo, monkeypatch, limit, kept):
     for seed in (1, 2, 3):
         snapshots.run(echo(**branch(1)), seed, FACTS)
     assert (snapshots.restored, len(snapshots._kept)) == (2, kept)
+
+
+def test_a_container_is_copied_with_its_twin(snapshots, project, echo):
+    write_layout(project.folder / "images", [base()])
+    command = ["sh", "-c", "while :; do echo x >> f; cat f; sleep 0.5; done"]
+    options = {"systems": {"s": system(container="./images", command=command, ready="x")}, "workload": []}
+    options["faults"] = [{"at": "700ms", "for": "1s", "byzantine": {"nodes": "n1", "twin": {}}}]
+    assert_same(snapshots, [(echo(**options, reseed=[{"at": "1s", "seed": seed}]), 1) for seed in range(3)])
+
+
+@pytest.mark.parametrize(("reader", "restored"), [("read x <", 0), ("(read x) <", 0), ("cat", 1)])
+def test_a_copy_that_has_seen_its_mappings_is_not_used(snapshots, echo, reader, restored):
+    loaded = echo(
+        systems={"s": system(command=f"sh -c 'sleep 2; {reader} /proc/self/maps; sleep 9'")}, workload=[], **branch(1)
+    )
+    assert snapshots.run(loaded, 1, FACTS) == snapshots.run(loaded, 1, FACTS)
+    assert snapshots.restored == restored
+
+
+def test_the_ended_processes_of_a_copy_are_reaped_while_it_runs(snapshots, echo):
+    loaded = echo(systems={"s": system(command="sh -c 'while echo x; do sleep 0.1; done'")}, workload=[], **branch(1))
+    listing, own = Path(f"/proc/{os.getpid()}/task/{os.getpid()}/children"), os.getpid()
+
+    def are_reaped(_):
+        for _ in range(50):
+            if len(listing.read_text().split()) <= before + 1:
+                return os.getpid() != own
+            time.sleep(freezing._POLL_S)
+        return False
+
+    for _ in range(2):
+        snapshots.run(loaded, 1, FACTS)
+    before = len(children())
+    assert snapshots.run(loaded, 1, are_reaped)
+
+
+def test_a_repetition_has_a_time_limit_of_its_own(snapshots, echo):
+    loaded, limits = ticker(echo, **branch(1)), []
+    snapshots.run(loaded, 1, FACTS)
+    snapshots.run(loaded, 1, FACTS, limit=lambda: nullcontext(limits.append(snapshots.restored)))
+    assert limits == [0, 1]
+
+
+@pytest.mark.parametrize("is_copy", [False, True])
+def test_a_program_in_a_busy_loop_ends_at_the_time_limit(snapshots, project, echo, monkeypatch, is_copy):
+    project.write(spin="import time\ndef main():\n    time.sleep(2)\n    while time.time() > 2e9: sum(range(10**11))")
+    options = {"systems": {"s": system(main="spin:main")}, "workload": [], "reseed": [{"at": "1s", "seed": 1}]}
+    for _ in range(2):
+        snapshots.run(echo(**options), 1, FACTS)
+    loaded = echo(**options, faults=[{"at": "1500ms", "clock": {"jump": "87600h"}}])
+    with (project.folder / "pids").open("w+", buffering=1) as pids:
+        adopt = Channel.adopt
+        monkeypatch.setattr(Channel, "adopt", lambda self, pid: (pids.write(f"{pid}\n"), adopt(self, pid)))
+        assert "wall time" in worker.run_seed(loaded, 1, timeout_s=1, snapshots=snapshots if is_copy else None).detail
+    for pid in map(int, (project.folder / "pids").read_text().split()):
+        with suppress(ProcessLookupError), os.fdopen(os.pidfd_open(pid), "rb") as process:
+            if not select.select([process], [], [], 20)[0]:
+                os.kill(pid, signal.SIGKILL)
+                pytest.fail("it was still running")
+
+
+@pytest.mark.parametrize("how", [{"main": "work:main"}, {"command": "python -S /app/work.py"}])
+def test_the_processor_time_of_a_run_includes_its_programs(snapshots, project, echo, how):
+    main = "def main():\n    time.sleep(2)\n    print(sum(range(15_000_000)), flush=True)\n    time.sleep(99)"
+    project.write(work=f"import time\n{main}\nif __name__ == '__main__': main()")
+    loaded, began_s = echo(systems={"s": system(**how)}, workload=[], **branch(1)), time.thread_time()
+    sum(range(15_000_000))
+    work_s = time.thread_time() - began_s
+    for _ in range(3):  # straight, both, and only as a copy
+        began_s = time.thread_time()
+        assert worker.run_seed(loaded, 1, snapshots=snapshots).cpu_s - (time.thread_time() - began_s) > work_s / 3
+    assert snapshots.restored == 2
 
 
 # The commands that use them.

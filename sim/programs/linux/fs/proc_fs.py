@@ -400,6 +400,7 @@ def _maps(process: Process) -> Iterator[tuple[str, int]]:
 
     The C library finds the main thread's stack in them.
     """
+    process.real.note_bounds_shown()
     for span, permissions, offset, *rest in process.real.mappings() if process.status is None else ():
         start, end = (int(bound, 16) for bound in span.split("-"))
         name = rest[-1] if rest[-1] in ("[stack]", "[heap]") else ""

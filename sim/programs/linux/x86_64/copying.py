@@ -162,3 +162,4 @@ def _rebind(real: Tracee, copy: Tracee) -> None:
     if real.pid == real.tid:
         real.memory.close()
         real.memory._fd = copy.memory._fd
+        real.memory.is_from_snapshot = True

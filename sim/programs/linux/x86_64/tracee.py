@@ -115,6 +115,8 @@ class Launcher:
         self.watchdog = _tracer().create_watchdog()
         _tracer().set_watchdog(self.watchdog, _WATCH_PERIOD)
         self._socket, self._far_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.has_shown_copy = False
+        """Whether a program may have noticed that it comes from a snapshot."""
 
     def launch(self) -> "Tracee":
         """Return a sealed process that waits to be told what to execute."""
@@ -147,6 +149,7 @@ class Memory:
 
     def __init__(self, pid: int) -> None:
         self._fd = os.open(f"/proc/{pid}/mem", os.O_RDWR)
+        self.is_from_snapshot = False
 
     def read(self, address: int, size: int) -> bytes:
         data = self.read_some(address, size) if size else b""
@@ -352,6 +355,10 @@ class Tracee:
         with open(f"/proc/{self.pid}/maps", encoding="latin-1") as file:
             return [line.split() for line in file]
 
+    def note_bounds_shown(self) -> None:
+        """The program learns where its mappings end. Linux merges no new one with one that a fork has copied."""
+        self._launcher.has_shown_copy |= self.memory.is_from_snapshot
+
     def command_line(self) -> str:
         """Return what `ps` shows, which a program may have replaced with a title."""
         with open(f"/proc/{self.pid}/cmdline", "rb") as file:
@@ -375,6 +382,7 @@ class Tracee:
             child.words[index] = value
         child.set_result(0)
         child.memory = self.memory if is_thread else Memory(tid)
+        child.memory.is_from_snapshot = self.memory.is_from_snapshot
         return child
 
     def execute(self, fd: int, arguments: Sequence[bytes], environment: Sequence[bytes]) -> None:
