@@ -70,6 +70,8 @@ def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: In
         raise
     for old in reversed(thread.process.space.shared):
         if old.start <= address < old.end and thread.real.is_shared(start):  # munmap leaves its record behind
+            if new_size > size and not (isinstance(old.backing, Regular) and old.backing.links):
+                thread.real.note_bounds_shown()  # a snapshot may have only the mapped part of a file without a name
             return _record(thread, start, new_size, old.backing, old.offset + address - old.start)
     return start
 

@@ -3,6 +3,7 @@
 import os
 import select
 import signal
+import subprocess
 import time
 from contextlib import closing, nullcontext, suppress
 from operator import attrgetter
@@ -192,6 +193,24 @@ def test_a_copy_that_has_seen_its_mappings_is_not_used(snapshots, echo, reader, 
     loaded = echo(
         systems={"s": system(command=f"sh -c 'sleep 2; {reader} /proc/self/maps; sleep 9'")}, workload=[], **branch(1)
     )
+    assert snapshots.run(loaded, 1, FACTS) == snapshots.run(loaded, 1, FACTS)
+    assert snapshots.restored == restored
+
+
+SPINS = "pthread_t t; usleep(990000); pthread_create(&t, 0, spin, 0); usleep(20000); go = 1; pthread_join(t, 0);"
+SPANS = """int how = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED; char *p = mmap((void *)(1 << 28), 4096, 3, how, -1, 0);
+    *p = 1; sleep(2); mmap(p + 4096, 4096, 3, how, -1, 0); go = mremap(p, 8192, 16384, 1) == p;"""
+GROWS = """int fd = memfd_create("", 0); go = pwrite(fd, "A", 1, 9000); char *p = mmap(0, 4096, 3, MAP_SHARED, fd, 0);
+    close(fd); sleep(2); p = mremap(p, 4096, 16384, 1); go = p[9000];"""
+
+
+@pytest.mark.parametrize(("body", "restored"), [(SPINS, 1), (SPANS, 0), (GROWS, 0)], ids=["spins", "spans", "grows"])
+def test_what_only_the_real_kernel_knows_is_copied_or_refused(snapshots, project, echo, body, restored):
+    headers = "".join(f"#include <{name}.h>\n" for name in ("fcntl", "pthread", "stdio", "sys/mman", "unistd"))
+    source = f"""{headers} volatile int go; void *spin(void *_) {{ while (!go) {{}} return _; }}
+        int main() {{ {body} dprintf(1, "%d", go); sleep(9); }}"""
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-pthread", "-xc", "-"], input=source, text=True, check=True)
+    loaded = echo(systems={"s": system(command="./a.out")}, workload=[], **branch(1))
     assert snapshots.run(loaded, 1, FACTS) == snapshots.run(loaded, 1, FACTS)
     assert snapshots.restored == restored
 

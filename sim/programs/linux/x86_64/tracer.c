@@ -164,6 +164,7 @@ long interrupt(struct tracee *t) {
 /* Run one instruction, which must be no call. Returns 0 if it faults; it will do so again when the thread goes on. */
 long single_step(struct tracee *t) {
     int stop;
+    store(t); /* `inject` leaves other registers behind, as when a snapshot is copied */
     do stop = step(t, PTRACE_SINGLESTEP, 0);
     while (stop != GONE && stop != SIGTRAP && stop != SIGSEGV && stop != SIGBUS && stop != SIGFPE && stop != SIGILL);
     load_with_floats(t);
