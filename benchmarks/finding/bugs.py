@@ -35,7 +35,8 @@ def _hash(name: str) -> int:
     return int.from_bytes(sha256(name.encode()).digest()[:4])
 
 
-HELD_OUT: Final = frozenset(sorted(BUGS, key=_hash)[: len(BUGS) // 3])
+HELD_OUT: Final = frozenset(sorted(BUGS.keys() - {"etcd-14370"}, key=_hash)[: len(BUGS) // 3])
+"""An episode was written for the one that is excepted."""
 
 
 def first_seed(name: str) -> int:

@@ -33,6 +33,12 @@ postgres-torn-pages:
   sign: (?!.*postmaster.pid)
   fix: [systems.db.parameters.options.full_page_writes=on]
 
+# A bug of a server. `make reported-servers` gets it.
+etcd-14370:
+  from: servers/etcd-14370
+  workload: {clients: 3, rate: 15/s, keys: 3, timeout: 1s}
+  fix: ["systems.kv.parameters={}"]
+
 # Bugs of libraries.
 pysyncobj-snapshot: &pysyncobj
   systems:

@@ -63,13 +63,17 @@ class Kill(Fault):
     """In place of `process`: the one that last printed this text. Random `nodes` mean the node on which it runs."""
     latest: StrictBool = False
     """In place of `process`: the one that ran last, such as the one whose call or step has triggered the fault."""
-    id_optional_fields: ClassVar[tuple[str, ...]] = ("printed", "latest")
+    spare_main: StrictBool = False
+    """Never choose the main process, so that the program itself must cope. A node without another is skipped."""
+    id_optional_fields: ClassVar[tuple[str, ...]] = ("printed", "latest", "spare_main")
 
     @model_validator(mode="after")
     def _one_choice(self) -> "Kill":
         given = {"process": self.process != "worker", "printed": self.printed, "latest": self.latest}
         if len(found := [name for name, value in given.items() if value]) > 1:
             raise ValueError(f"expected one of {', '.join(given)}; found {' and '.join(found)}")
+        if self.spare_main and self.process == "main":
+            raise ValueError("`process: main` with `spare_main` hits nothing; expected one of them")
         return self
 
     def max_unavailable(self, servers: int) -> int:
@@ -92,6 +96,7 @@ class Kill(Fault):
         context.targets = tuple(name for name in selected if self._applies_to(world.nodes[name]))
         if not context.targets:
             which = f"with the output {self.printed!r}" if self.printed else repr(self.process)
+            which += " beside the main one" * self.spare_main
             context.skip_reason = f"no process {which} that takes SIG{self.signal} on {' '.join(self.nodes)}"
             return None
         hits = [self._signal(world.nodes[name], context.stream.child(name)) for name in context.targets]
@@ -102,13 +107,17 @@ class Kill(Fault):
     def _applies_to(self, node: Node) -> bool:
         if isinstance(node.actor, HasProcesses):
             return bool(self._candidates(node, node.actor))
-        return self.process in _KINDS and self.signal == "KILL" and (not self.printed or self._last_print(node)[0] >= 0)
+        is_whole = self.process in _KINDS and self.signal == "KILL" and not self.spare_main
+        return is_whole and (not self.printed or self._last_print(node)[0] >= 0)
 
     def _candidates(self, node: Node, actor: HasProcesses) -> Sequence[tuple[int, str]]:
-        if not (self.printed or self.latest):
-            return actor.find_processes(self.process)
-        wanted = self._last_print(node)[1] if self.printed else actor.latest_pid()
-        return [(pid, line) for pid, line in actor.find_processes("") if pid == wanted]
+        if self.printed or self.latest:
+            wanted = self._last_print(node)[1] if self.printed else actor.latest_pid()
+            found: Sequence[tuple[int, str]] = [one for one in actor.find_processes("") if one[0] == wanted]
+        else:
+            found = actor.find_processes(self.process)
+        spared = actor.find_processes("main") if self.spare_main else ()
+        return [one for one in found if one not in spared]
 
     def _last_print(self, node: Node) -> tuple[int, int]:
         """Return when the node last printed the text, or -1, and the id of the process."""

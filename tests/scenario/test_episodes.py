@@ -121,3 +121,37 @@ def test_episodes_show_the_bugs_of_multi_paxos(change, seed):
     assert [one.check for one in sim.run(sim.load(PROGRAMS / "multipaxos.yaml", (change,)), seed).failed] == [
         "linearizable"
     ]
+
+
+def web_with(**parameters):
+    web = {"model": "program", "parameters": {"command": "sleep 99", **parameters}}
+    return {"systems": {**SERVICE["systems"], "web": web}}
+
+
+def plans(given):
+    return [faults for _, faults in drawn(given, (1, 2, 3, 5, 6, 7, 9, 10, 11))]
+
+
+def test_a_dependency_may_be_written_as_a_word():
+    assert plans(loaded(web_with(depends_on="db"))) == plans(loaded(web_with(depends_on=["db"])))
+
+
+def test_a_deploy_leaves_a_program_the_grace_that_it_asks_for():
+    faults = [one for plan in plans(loaded(web_with(depends_on="db", stop_grace="60s"))) for one in plan]
+    assert {one.for_ns.low for one in faults if one.fault.verb == "deploy" and "web" in str(one.aim)} == {60 * SECOND}
+
+
+def test_the_power_fails_just_before_a_stalled_disk_goes_on():
+    faults = [one for plan in plans(loaded(SERVICE)) for one in plan]
+    ends = {one.at_ns + one.fault.stall for one in faults if getattr(one.fault, "stall", None)}
+    assert ends & {one.at_ns + 1 for one in faults if kinds_of(one.fault) == ("power-cut",)}
+
+
+def test_no_phase_waits_for_a_fault_that_max_down_has_dropped():
+    service = {**web_with(depends_on="db", client="tests.programs.apps:Client"), "workload": {"system": "web"}}
+    assert any(scenario.workload[0].phases for scenario, _ in drawn(loaded(service)))
+    assert not any(scenario.workload[0].phases for scenario, _ in drawn(loaded(service, {"max_down": 0})))
+
+
+def test_only_the_seeds_of_a_long_sweep_share_their_boots():
+    assert [scenario.boot_seed for scenario, _ in drawn(loaded(SERVICE), (1, 15, 16, 31, 32))] == [None, None, 1, 1, 2]

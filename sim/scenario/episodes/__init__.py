@@ -43,6 +43,7 @@ def drawn_settings(scenario: Scenario, seed: int) -> Iterator[tuple[str, object]
     assert nemesis is not None
     yield from auto.drawn_settings(scenario, seed) if playbook is None else playbook.settings()
     may_share_boot = scenario.count_from == "ready" and scenario.boot_seed is None and "boot_seed" not in nemesis.keep
+    may_share_boot &= seed >= SEEDS_A_BOOT  # a short sweep uses no snapshots, and gains more from different boots
     if nemesis.episodes and may_share_boot and suits_snapshots(scenario):
         yield "boot_seed", seed // SEEDS_A_BOOT
 

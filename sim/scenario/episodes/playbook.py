@@ -108,7 +108,7 @@ class Playbook(ABC):
     def add(
         self, verb: str, options: YamlOptions, lasts: int, *, after: int = 0, aim: YamlOptions | None = None
     ) -> bool:
-        """Plan a fault `after` ns from now. Returns whether it is of an allowed kind; `max_down` may still drop it."""
+        """Plan a fault `after` ns from now. Returns False if its kind or `max_down` does not allow it."""
         if verb in _GOES_WITH and verb not in self.allowed:
             return False
         fault, at = FAULTS[verb].model_validate(options), self.now + after
@@ -116,7 +116,9 @@ class Playbook(ABC):
             return False
         name, aimed = f"nemesis-{len(self._faults)}", Aim.model_validate(aim) if aim else None
         planned = PlannedFault(name, fault, at, None, Range(lasts, lasts), "skip", times=1, aim=aimed)
-        if at < self.end and self._has_room_for(planned):
+        if at < self.end:
+            if not self._has_room_for(planned):
+                return False
             self._faults.append(planned)
         return True
 

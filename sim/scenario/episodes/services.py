@@ -11,6 +11,7 @@ from sim.model import find_model
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.schema import WorkloadEntry
 from sim.world.own_names import MODELS_PACKAGE, package_of
+from sim.world.quantities import DURATION
 from sim.world.units import MS, SECOND
 
 Episode = Callable[[], int]
@@ -36,7 +37,9 @@ class Mixed(Playbook):
     def next_episode(self) -> None:
         if self.now == self.nemesis.start:  # there must be something to lose, and a cluster must have a leader
             self.now += min((self.end - self.now) // 5, 2 * SECOND if self._clusters else 500 * MS)
-        self.now += next(self._episodes)() or 1 * MS
+            for name in self._pools if self.random.below(2) else ():  # at the end, where no restart cures it
+                self._kill_children(name, after=max(0, self.end - self.now - 1300 * MS))
+        self.now += next(self._episodes)() or 20 * MS
 
     @cached_property
     def _episodes(self) -> Iterator[Episode]:
@@ -68,6 +71,7 @@ class Mixed(Playbook):
         """The servers of recipes, the systems on which others depend, and a cluster that stands alone."""
         systems = self.scenario.systems
         lists = (systems[name].parameters.get(key) for name in self.servers for key in ("depends_on", "starts_after"))
+        lists = (names.split() if isinstance(names, str) else names for names in lists)
         needed = [name for names in lists if isinstance(names, list) for name in names]
         return [
             name
@@ -91,6 +95,15 @@ class Mixed(Playbook):
         own = [self._all(name) for name in self._applications if len(self.servers) > 1]
         return [*own, *["clients"] * bool(self.clients)] or ["servers"]
 
+    @cached_property
+    def _pools(self) -> list[str]:
+        """The applications that can have several processes."""
+        return [name for name in self._applications if "main" not in self.scenario.systems[name].parameters]
+
+    def _grace(self, system: str, default: int) -> int:
+        given = self.scenario.systems[system].parameters.get("stop_grace")
+        return default if given is None else max(1, DURATION.parse(str(given)))
+
     def _all(self, system: str) -> str:
         return self.scoped(system, "servers")
 
@@ -99,7 +112,7 @@ class Mixed(Playbook):
     def _restarts(self, systems: list[str]) -> list[Episode]:
         deck: list[Episode] = []
         for name in systems:
-            episodes = (self._restart, self._blackout) if name in self._backends else (self._deploy, self._kill)
+            episodes = (self._relapse, self._blackout) if name in self._backends else (self._deploy, self._kill)
             deck += [partial(episode, name) for episode in (self._restart, *episodes)]
         return deck
 
@@ -110,6 +123,7 @@ class Mixed(Playbook):
         return [
             *(partial(self._lost_replies, nodes) for nodes in self._callers),
             *(partial(self._stall, nodes) for nodes in rivals),
+            *(partial(self._kill_children, name) for name in self._pools),
             self._full_disk,
             self._failing_disk,
             self._clock_jump,
@@ -122,6 +136,7 @@ class Mixed(Playbook):
             *(partial(self._slow, name) for name in targets),
             *(partial(self._outage, name) for name in self._backends),
             *(partial(self._failover, name) for name in 4 * self._clusters),
+            self._silence,
             self._silence,
             self._no_name,
         ]
@@ -140,21 +155,44 @@ class Mixed(Playbook):
         steps = ("file",) if has_files and self.random.chance(self.nemesis.at_calls) else ("send", "receive")
         return self.crash("random:1", self._ms(2, 200), aim=self._aim(self._all(system), *steps)) * self._ms(600, 1200)
 
-    def _blackout(self, system: str) -> int:
-        """All servers of a store lose power, and then every key is read."""
-        lasts = 2500 * MS if system in self._clusters else 1 * SECOND
-        if not self.crash(self._all(system), self._ms(2, 50), cuts=9):
+    def _relapse(self, system: str) -> int:
+        """A server crashes again while it recovers, perhaps from data that it had never synced."""
+        node, lasts = self.random.choice(self.servers[system]), self._ms(2, 50)
+        if not self.crash(node, lasts):
             return 0
-        self.only_reads(lasts)
-        return lasts + 300 * MS
+        step = "file" if self.nemesis.at_calls else "output"
+        aim = {**self._aim(node, step), "within": f"{self._ms(20, 640)}ns"}
+        self.crash(node, self._ms(2, 50), after=lasts + 1, aim=aim, cuts=3)
+        return self._ms(1200, 2400)
+
+    def _blackout(self, system: str) -> int:
+        """All servers of a store lose power, and then every key is read.
+
+        Mostly their disks stall first. An answer that precedes its sync by a moment then precedes it by long.
+        """
+        names, lasts = self.servers[system], (2500 if system in self._clusters else 1500) * MS
+        stall = min(self._ms(200, 800), (self.end - self.now) // 2) if self.random.below(3) else 0
+        if not self.crash(self._all(system), self._ms(2, 50), after=stall, cuts=9):
+            return 0
+        if stall:
+            stalled = self.random.sample(names, self.random.between(len(names) // 2 + 1, len(names)))
+            self.add("disk", {"nodes": stalled, "stall": f"{stall + 1}ns"}, stall + 1)
+        self.only_reads(lasts, after=stall)
+        return stall + lasts + 300 * MS
 
     def _deploy(self, system: str) -> int:
         aim, grace = self._aim(self._all(system), "receive", "receive", "send"), self._ms(1000, 10_000)
-        return self.add("deploy", {}, grace, aim=aim) * self._time_to_restart()
+        return self.add("deploy", {}, self._grace(system, grace), aim=aim) * self._time_to_restart()
 
     def _kill(self, system: str) -> int:
         aim = self._aim(self._all(system), "send", "receive", "output")
         return self.add("kill", {"latest": True}, self._ms(2, 200), aim=aim) * self._time_to_restart()
+
+    def _kill_children(self, system: str, after: int = 0) -> int:
+        """Members of a pool die, busy or not, and perhaps with a lock. That is cheap, since nothing restarts."""
+        options: YamlOptions = {"nodes": self.random.choice(self.servers[system]), "spare_main": True}
+        kills = [self.add("kill", options, 1 * MS, after=after + n * self._ms(100, 1200)) for n in range(2)]
+        return any(kills) * 200 * MS
 
     def _time_to_restart(self) -> int:
         return 500 * MS + self.scenario.machines.restart // len(self._applications)
@@ -166,14 +204,19 @@ class Mixed(Playbook):
         return any(resets) * 700 * MS
 
     def _silence(self) -> int:
+        """This comes late. A caller without a timeout hangs for long, and further faults would find it idle."""
+        if self.end - self.now > (self.end - self.nemesis.start) // 2:
+            return 0
         aim = self._aim(self.random.choice(self._callers), "receive", outlast=True)
         return self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) * 300 * MS
 
     def _no_name(self) -> int:
         """A program must connect again while its lookups fail."""
         nodes, mode = self.random.choice(self._callers), self.random.choice(("no-such-name", "timeout"))
+        if not self.add("dns", {"nodes": nodes, "mode": mode}, self._ms(300, 2400)):
+            return 0
         self.add("connection", {"nodes": nodes}, 1 * MS, after=1 * MS)
-        return self.add("dns", {"nodes": nodes, "mode": mode}, self._ms(300, 2400)) * 600 * MS
+        return 600 * MS
 
     def _stall(self, nodes: str) -> int:
         """A program stops between two steps, while its locks and leases run out."""
@@ -190,7 +233,8 @@ class Mixed(Playbook):
     def _outage(self, system: str) -> int:
         lasts, aim = self._ms(1000, 8000), self._aim(self._all(system), "receive", "send", outlast=True)
         if self.random.below(3) == 0:  # a planned restart
-            return self.add("deploy", {}, 1 * SECOND, aim=aim) * (1 * SECOND + self.scenario.machines.restart)
+            grace = self._grace(system, 10 * SECOND)
+            return self.add("deploy", {}, grace, aim=aim) * (1 * SECOND + self.scenario.machines.restart)
         return self.crash("random:1", lasts, aim=aim, cuts=0) * lasts * 2 // 3
 
     def _failover(self, system: str) -> int:
@@ -199,9 +243,9 @@ class Mixed(Playbook):
         names = self.servers[system]
         one = self.random.choice((self.leader_of(system), names[0], self.random.choice(names)))
         far = far if self.random.below(3) else ()
-        if self.random.below(3) == 0:
-            self.crash(one, lasts - 500 * MS, after=500 * MS)
-        return self.add("partition", {"groups": [[one, *near], ["others", *far]]}, lasts) * (lasts + 500 * MS)
+        is_cut = self.add("partition", {"groups": [[one, *near], ["others", *far]]}, lasts)
+        dies = (not is_cut or self.random.below(3) == 0) and self.crash(one, lasts - 500 * MS, after=500 * MS)
+        return (is_cut or dies) * (lasts + 500 * MS)
 
     def _full_disk(self) -> int:
         return self._disk({"full": "0B"})

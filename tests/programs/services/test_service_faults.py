@@ -119,6 +119,13 @@ def test_a_kill_hits_the_process_that_has_printed_the_trigger(project):
         assert "did 3 n2" not in done
 
 
+@pytest.mark.parametrize(("script", "printed"), [("sleep 9; echo $?; exec sleep 9", ["137"]), ("exec sleep 9", [])])
+def test_a_kill_can_spare_the_main_process(project, script, printed):
+    systems = {"s": system(command=["sh", "-c", f"exec 2>&-; {script}"])}
+    result = project.run(systems=systems, faults=[{"at": "1s", "kill": {"spare_main": True}}])
+    assert (lines(result), len(result.fired)) == (printed, len(printed))
+
+
 def test_models_skip_these_faults_and_say_why(project):
     result = project.run(systems={"kv": {"model": "raft"}}, faults=[{"at": "1s", "deploy": {}}])
     assert (result.verdict, result.skipped[0].reason) == ("unknown", "no running program on random:1")
@@ -139,6 +146,7 @@ def test_an_older_fault_of_a_user_keeps_its_verb(monkeypatch):
         ({"aim": {"within": "1s", "nodes": "ap/n1"}, "pause": {}}, "did you mean 'app/n1'"),
         ({"aim": {"within": "1s", "outlast": True}, "pause": {}}, "'outlast' needs 'for'"),
         ({"aim": {"within": "1s", "calls": True, "step": "send"}, "pause": {}}, "calls or step"),
+        ({"kill": {"process": "main", "spare_main": True}}, "hits nothing"),
         ({"kill": {"process": "main", "printed": "x"}}, "found process and printed"),
     ],
 )

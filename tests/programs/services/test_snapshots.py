@@ -114,7 +114,7 @@ def children():
 
 def test_seeds_of_auto_share_a_boot(snapshots, echo):
     loaded = echo(nemesis={"auto": True, "episodes": True})
-    assert_same(snapshots, [(loaded, seed) for seed in range(1, 9)])
+    assert_same(snapshots, [(loaded, seed) for seed in range(17, 25)])
     assert [one.at_ns for one in snapshots._kept] == [BOOTED]
 
 
