@@ -204,7 +204,7 @@ class Mixed(Playbook):
         return any(resets) * 700 * MS
 
     def _silence(self) -> int:
-        """This comes late. A caller without a timeout hangs for long, and further faults would find it idle."""
+        """A caller without a timeout hangs for long, and further faults would find it idle. So this comes late."""
         if self.end - self.now > (self.end - self.nemesis.start) // 2:
             return 0
         aim = self._aim(self.random.choice(self._callers), "receive", outlast=True)
