@@ -10,13 +10,17 @@ from functools import partial
 from statistics import median
 from unittest.mock import patch
 
+from benchmarks.finding.processor import ProcessorClock
 from sim import load, run
 from sim.execution import running
+from sim.explore.debugger.moment import Moment
+from sim.explore.debugger.programs import processes_at
 from sim.explore.debugger.session import Session
 from sim.explore.debugger.timeline import Timeline
 from sim.scenario.loader import LoadedScenario
 
 SCENARIOS = ("docs/lease/lease.yaml", "scenarios/known_bugs/forgets-vote.yaml", "scenarios/raft/partition.yaml")
+SERVICE = "scenarios/services/payments.yaml"
 STEPS = 100
 
 
@@ -39,6 +43,7 @@ def step_back(session: Session) -> None:
 def main() -> None:
     compare_unwatched()
     time_moves()
+    time_looks_at_programs()
 
 
 def compare_unwatched() -> None:
@@ -60,6 +65,20 @@ def time_moves() -> None:
         state = seconds(partial(getattr, session.moment, "state"))
         figures = "  ".join(f"{value:.3f}" for value in (plain, opening, median(steps), max(steps), state))
         print(f"{path}  {len(session.timeline.records):,} records  {figures}")
+
+
+def time_looks_at_programs() -> None:
+    clock, timeline = ProcessorClock(), Timeline(load(SERVICE), 1)
+
+    def look(place: str) -> str:
+        began = clock.seconds()
+        processes_at(Moment(timeline, timeline.locate(place)), timeline.nodes, "python")
+        return f"{clock.seconds() - began:.2f}"
+
+    straight = look("19s")
+    timeline.keep_snapshots()
+    print(f"{SERVICE}: `stacks all` {straight}; with snapshots, going back:", *map(look, ("19s", "18s", "17s")))
+    timeline.drop_snapshots()
 
 
 if __name__ == "__main__":
