@@ -22,6 +22,7 @@ class Client:
         self._channel: Any = None
         self._queues: set[str] = set()
         self._is_closed = False
+        self._unacknowledged: int | None = None
 
     def _channel_for(self, queue: str) -> Any:
         if self._channel is None:
@@ -29,6 +30,9 @@ class Client:
             self._channel = pika.BlockingConnection(broker).channel()
             if os.environ["CONFIRMS"] == "true":
                 self._channel.confirm_delivery()
+        if self._unacknowledged is not None:
+            self._channel.basic_ack(self._unacknowledged)
+            self._unacknowledged = None
         if queue not in self._queues:
             self._channel.queue_declare(queue, durable=True, arguments={"x-queue-type": "quorum"})
             self._queues.add(queue)
@@ -38,12 +42,13 @@ class Client:
         self._channel_for(key).basic_publish("", key, value, pika.BasicProperties(delivery_mode=2), mandatory=True)
 
     def dequeue(self, key: str) -> str | None:
+        """Leave the acknowledgement to the next call. Only then is the message sure to be in the history."""
         channel, auto_ack = self._channel_for(key), os.environ["AUTO_ACK"] == "true"
         delivery, _, body = channel.basic_get(key, auto_ack)
         if self._is_closed:  # the call has timed out, and nobody takes its result
             channel.connection.close()
         elif delivery is not None and not auto_ack:
-            channel.basic_ack(delivery.delivery_tag)
+            self._unacknowledged = delivery.delivery_tag
         return None if body is None else str(body.decode())
 
     def verify(self, history: Any) -> None:

@@ -135,3 +135,13 @@ def test_a_synchronous_standby_fences_the_old_primary(standby: str, verdict: str
         faults=[{"at": "1s", "for": "8s", "partition": {"groups": [["n1", "c1"], ["n2", "c2"]]}}],
     )  # fmt: skip
     assert run(scenario).verdict == verdict
+
+
+@soak_only
+def test_a_consumer_that_dies_as_it_acknowledges_is_no_lost_message() -> None:
+    aim = {"within": "80ms", "step": "send", "nodes": "clients"}
+    scenario = load(path_of("rabbitmq-auto-ack"), ("systems.mq.parameters.auto_ack=false",)).with_(
+        faults=[{"at": f"{at}ms", "for": "5ms", "aim": aim, "crash": {"disk": "keep"}} for at in range(300, 2800, 100)],
+        workload={"clients": 4, "rate": "100/s", "keys": 1, "mix": {"enqueue": 1, "dequeue": 1}},
+    )
+    assert run(scenario).verdict == "pass"
