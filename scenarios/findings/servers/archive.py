@@ -1,0 +1,41 @@
+"""Publishes to a JetStream stream on one server, which must keep every message until it is purged."""
+
+import nats
+
+
+async def ignore(_):
+    pass
+
+
+class Client:
+    connection = None
+
+    async def create(self):
+        """With this limit, the stream has blocks of 32 kB."""
+        await (await self._stream()).add_stream(name="log", subjects=["log"], max_bytes=120_000)
+
+    async def send(self):
+        await (await self._stream()).publish("log", bytes(12_000))
+
+    async def describe(self):
+        stream = await self._stream()
+        await stream.update_stream((await stream.stream_info("log")).config, description="the log")
+
+    async def purge(self):
+        await (await self._stream()).purge_stream("log")
+
+    async def verify(self, history):
+        streams = await (await self._stream()).streams_info()
+        assert streams, "the stream is gone"
+        purged = max((op.ended for op in history.ok("purge")), default=0)
+        held, acknowledged = streams[0].state.messages, sum(op.began > purged for op in history.ok("send"))
+        assert held >= acknowledged, "acknowledged messages are lost"
+        assert held <= acknowledged + len(history.unknown("send")), "purged messages are back"
+
+    async def close(self):
+        if self.connection:
+            await self.connection.close()
+
+    async def _stream(self):
+        self.connection = self.connection or await nats.connect("nats://n1", allow_reconnect=False, error_cb=ignore)
+        return self.connection.jetstream()

@@ -1,0 +1,25 @@
+# yaml-language-server: $schema=../../schema.json
+# NATS 2.15.3 is killed between creating a block of an encrypted stream and its key. The next start lacks the stream.
+# `make findings-servers` gets this version.
+# Passes with: --set faults.0.after.call=write --set expect=pass
+version: 2
+name: nats-block-key
+duration: 2s
+settle: 500ms
+systems:
+  log:
+    model: nats
+    parameters:
+      installation: nats-2.15.3
+      client: "archive:Client"
+      options: {jetstream.sync_interval: always, jetstream.key: secret}
+workload:
+  timeout: 200ms
+  operations:
+    - {at: 100ms, client: c1, create: log}
+    - {at: 200ms, client: c1, send: log}
+    - {at: 300ms, client: c1, send: log}
+    - {at: 400ms, client: c1, send: log}
+faults:
+  - {after: {call: create, file: "*/2.blk"}, for: 100ms, crash: {disk: keep}}
+expect: {violates: verify}
