@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from sim.explore.debugger.errors import DebugError
-from sim.explore.debugger.moment import Moment, files_of
+from sim.explore.debugger.moment import File, Moment, files_of
 from sim.explore.debugger.processes import ProcessView, ProcessWatch, Unwind, live_processes, python_program_views
 from sim.explore.debugger.steps import Step
 from sim.explore.debugger.unwinding import gdb_command
@@ -88,20 +88,22 @@ def copy_files(moment: Moment, node: str, folder: Path) -> tuple[int, int]:
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
         raise DebugError(f"{folder} exists; expected a new or empty folder")
 
-    def look(world: World, _: Step) -> tuple[int, int]:
+    def look(world: World, _: Step) -> tuple[dict[str, File], dict[str, int], dict[str, str]]:
         machine, disk = world.nodes[node].machine, world.nodes[node].disk
         attributes = getattr(machine, "attributes", {})
         inodes = {**disk.volume.directory.durable, **disk.volume.files}
         own = {name: attributes[inode.number] for name, inode in inodes.items() if inode.number in attributes}
         modes, links = {name: one.mode for name, one in own.items()}, {name: one.target for name, one in own.items()}
-        files = files_of(world.nodes[node])
-        current = {name: file.current for name, file in files.items() if file.current is not None}
-        durable = {name: file.durable for name, file in files.items() if file.durable is not None}
-        return _write(folder / "current", current, modes, links), _write(
-            folder / "after-power-cut", durable, modes, links
-        )
+        return files_of(world.nodes[node]), modes, links
 
-    return moment.timeline.visit(moment.position, look)
+    files, modes, links = moment.timeline.visit(moment.position, look)
+    current = {name: file.current for name, file in files.items() if file.current is not None}
+    durable = {name: file.durable for name, file in files.items() if file.durable is not None}
+    try:
+        count = _write(folder / "current", current, modes, links)
+        return count, _write(folder / "after-power-cut", durable, modes, links)
+    except OSError as error:
+        raise DebugError(f"{error.filename or 'cannot write'}: {error.strerror}") from None
 
 
 def _write(folder: Path, files: dict[str, bytes], modes: dict[str, int], links: dict[str, str]) -> int:

@@ -3,10 +3,12 @@
 Each repetition answers one question, and its world is then discarded. So no question can disturb the next.
 """
 
+import sys
 from bdb import BdbQuit
 from collections.abc import Callable, Sequence
-from contextlib import suppress
+from contextlib import redirect_stdout, suppress
 from functools import partial
+from io import StringIO
 from typing import Final, TypeVar
 
 from sim.execution.running import Running
@@ -96,7 +98,7 @@ class ReplaySnapshots:
             return question(self._new_replay())
         try:
             snapshot = self._before(min(t_ns, self._span.stop))
-            answer = snapshot.frozen.in_copy(partial(_answer_or_error, question, snapshot.replay))
+            answer, printed = snapshot.frozen.in_copy(partial(_answer_or_error, question, snapshot.replay))
         except BaseException as error:
             self.close()  # a copy may have left half a message on a socket
             if not isinstance(error, Exception):
@@ -105,6 +107,7 @@ class ReplaySnapshots:
             return question(self._new_replay())
         while len(self._kept) > SNAPSHOTS_MAX or sum(one.frozen.size_bytes for one in self._kept) > BYTES_MAX:
             self._kept.pop(0).close()
+        sys.stdout.write(printed)
         if isinstance(answer, DebugError):
             raise answer
         return answer
@@ -122,11 +125,13 @@ class ReplaySnapshots:
             self._kept.pop().close()
 
 
-def _answer_or_error(question: Callable[[Replay], T], replay: Replay) -> T | DebugError:
-    """A wrong question is no reason to distrust the copy."""
+def _answer_or_error(question: Callable[[Replay], T], replay: Replay) -> tuple[T | DebugError, str]:
+    """A wrong question is no reason to distrust the copy. Also return what it prints, since a copy flushes nothing."""
+    printed = StringIO()
     try:
-        return question(replay)
+        with redirect_stdout(printed):
+            return question(replay), printed.getvalue()
     except Diverged:
         raise
     except DebugError as error:
-        return error
+        return error, printed.getvalue()

@@ -279,7 +279,8 @@ class Timeline:
     ) -> T:
         """Return what `look` finds in the world at a position. It may change that world.
 
-        Without `prepare`, which gets the world before its first step, `look` may run in a forked process.
+        Without `prepare`, which gets the world before its first step, `look` may run in a forked process, and again
+        if that copy is not believed.
         """
         question = partial(self._look, position, lambda replay, step: look(replay.world, step))
         return self._ask(position, question) if prepare is None else question(self._new_replay(prepare))

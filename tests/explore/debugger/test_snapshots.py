@@ -10,7 +10,7 @@ from sim.cli import main
 from sim.explore.debugger import replays
 from sim.explore.debugger.errors import DebugError
 from sim.explore.debugger.moment import Moment
-from sim.explore.debugger.programs import processes_at
+from sim.explore.debugger.programs import copy_files, processes_at
 from sim.explore.debugger.session import Session
 from sim.explore.debugger.timeline import Position, Timeline
 from sim.scenario.loader import load
@@ -89,8 +89,17 @@ def test_a_wrong_copy_is_not_believed(timeline):
     assert "Diverged" in timeline.snapshots.refusal
 
 
+def test_files_are_written_once_if_a_copy_is_refused_after_its_answer(timeline):
+    timeline.keep_snapshots()
+    sight(timeline, end := timeline.locate("end"))
+    timeline.snapshots._kept[0].replay.world.nodes["n1"].actor._kernel._launcher.has_shown_copy = True
+    assert copy_files(Moment(timeline, end), "n1", Path("out"))[0] == 1
+    assert "mappings" in timeline.snapshots.refusal
+
+
 def test_the_command_prints_the_same_and_leaves_no_process(timeline, starts, capsys, monkeypatch):
     commands = ["disk", "back 2", "state", "crash n1", "goto 7s", "disk", "stacks", "undo", "disk", "connections"]
+    commands.append("print print(6 * 7)")
     words, before = ["debug", "x.yaml", "--at", "6s", *(f"--command={one}" for one in commands)], children()
     assert (main(words), len(starts), children()) == (0, 3, before)
     printed = capsys.readouterr().out
