@@ -93,7 +93,9 @@ def descriptors_are_reused_and_limited() -> None:
     limits, opened = resource.getrlimit(resource.RLIMIT_NOFILE), [os.open("file", os.O_RDONLY)]
     resource.setrlimit(resource.RLIMIT_NOFILE, (first + 1, limits[1]))
     print(opened == [first], said(lambda: open("new", "w")), said(socket.socket), os.path.exists("new"))
+    print(os.sysconf("SC_OPEN_MAX") - first)
     resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    print(os.sysconf(os.sysconf_names["SC_NPROCESSORS_ONLN"]) == os.cpu_count(), os.sysconf("SC_PAGE_SIZE"))
 
 
 def modes_times_and_relative_paths() -> None:

@@ -37,10 +37,7 @@ def _lifeline(pid: int) -> list[int]:
     if sys.platform != "linux":
         return []
     import fcntl
-    import resource
 
-    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))  # there may be hundreds of clients
     ends = [*os.pipe()]
     with suppress(ProcessLookupError):
         for end in ends:

@@ -103,6 +103,11 @@ class ForkServer:
 
 
 def _start(control: socket.socket, environment: dict[str, str]) -> "subprocess.Popen[bytes]":
+    if sys.platform == "linux":  # each child takes three descriptors, and all must inherit the same limit
+        import resource
+
+        _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     fixed_environment = {
         "PATH": "/usr/bin:/bin",
         "LANG": "C.UTF-8",

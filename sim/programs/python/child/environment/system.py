@@ -118,6 +118,13 @@ def _set_limit(kind: int, limits: tuple[int, int]) -> None:
         raise_unsupported("resource.setrlimit() of anything but open files", USE_COMMAND)
 
 
+def _sysconf(name: str | int) -> int:
+    """Agree with the simulated `getrlimit` and `cpu_count`."""
+    own = {"SC_OPEN_MAX": descriptors.fd_limits[0], "SC_CHILD_MAX": -1}
+    own |= dict.fromkeys(("SC_NPROCESSORS_CONF", "SC_NPROCESSORS_ONLN"), _CPUS)
+    return next((own[key] for key in own if name in (key, os.sysconf_names[key])), posix.sysconf(name))
+
+
 def _usage(who: int) -> resource.struct_rusage:
     return resource.struct_rusage((0.0 if who == resource.RUSAGE_CHILDREN else cpu_time_ns() / SECOND, 0.0, *[0] * 14))
 
@@ -181,6 +188,7 @@ def install() -> None:
         "cpu_count": lambda: _CPUS, "process_cpu_count": lambda: _CPUS, "getloadavg": lambda: (0.0, 0.0, 0.0),
         "sched_getaffinity": lambda _: set(range(_CPUS)), "sched_yield": lambda: time.sleep(0), "_exit": _exit_now,
         "abort": lambda: scheduler.simulator.exit_process(-signal.SIGABRT, message="ended by SIGABRT"),
+        "sysconf": _sysconf,
     })  # fmt: skip
     replace(resource, {"getrlimit": _get_limit, "setrlimit": _set_limit, "getrusage": _usage})
     platform._Processor.from_subprocess = lambda: ""  # type: ignore[attr-defined]  # it would run `uname -p`
