@@ -11,6 +11,7 @@ from sim.explore.row import RunSummary
 from sim.explore.shrinking.materialise import with_drawn_faults
 from sim.explore.sweeps.needs import _FailingRun
 from sim.faults.kinds import kinds_of
+from sim.programs import Command, put_command
 from sim.scenario.choices import with_seed_choices
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import load_text
@@ -155,3 +156,10 @@ def test_no_phase_waits_for_a_fault_that_max_down_has_dropped():
 
 def test_only_the_seeds_of_a_long_sweep_share_their_boots():
     assert [scenario.boot_seed for scenario, _ in drawn(loaded(SERVICE), (1, 15, 16, 31, 32))] == [None, None, 1, 1, 2]
+
+
+OWN = sim.Model("own", "a cluster", lambda system: put_command(system, Command(["sleep", "9"])))
+
+
+def test_a_model_that_puts_programs_meets_their_episodes():
+    assert "connection" in kinds(loaded({"systems": {"kv": {"model": f"{__name__}:OWN"}}}))

@@ -7,7 +7,7 @@ independent faults of `auto.py`, which find what nobody has thought of.
 from collections.abc import Iterator
 from typing import Final
 
-from sim.model import find_model
+from sim.model import Model, find_model
 from sim.scenario import auto
 from sim.scenario.deployment import is_program, runs_programs, suits_snapshots
 from sim.scenario.episodes.playbook import Playbook
@@ -16,6 +16,7 @@ from sim.scenario.episodes.services import Dense, LongOutage, Mixed
 from sim.scenario.nemesis import Outage
 from sim.scenario.planned import PlannedFault
 from sim.scenario.schema import Scenario
+from sim.world.own_names import ENGINE_PACKAGE
 
 SEEDS_A_BOOT: Final = 16
 _FOR_PROGRAMS = (None, Mixed, Dense, Mixed, LongOutage, Dense, Mixed, Dense)
@@ -23,12 +24,19 @@ _WITH_FURTHER_KINDS = (None, Mixed, None, Dense, None, LongOutage)  # only indep
 _FOR_MODELS = (Elections, None)
 
 
+def _puts_programs(model: Model) -> bool:
+    """A user's own model does if its module has imported `put` or `put_command`. No system has been built yet."""
+    imported = getattr(model.build, "__globals__", {})
+    modules = (getattr(imported.get(name), "__module__", "") for name in ("put", "put_command"))
+    return is_program(model) or f"{ENGINE_PACKAGE}.programs.model_builder" in modules
+
+
 def _playbook(scenario: Scenario, seed: int, outages: list[Outage]) -> Playbook | None:
     assert scenario.nemesis is not None
     if not scenario.nemesis.episodes:
         return None
     styles: tuple[type[Playbook] | None, ...] = _FOR_MODELS
-    if any(is_program(find_model(entry.model)) for entry in scenario.systems.values()):
+    if any(_puts_programs(find_model(entry.model)) for entry in scenario.systems.values()):
         styles = _WITH_FURTHER_KINDS if scenario.nemesis.also else _FOR_PROGRAMS
     elif runs_programs(scenario):  # Maelstrom's nodes are slow to start, and have no connections
         return None

@@ -198,9 +198,9 @@ class Mixed(Playbook):
         return 500 * MS + self.scenario.machines.restart // len(self._applications)
 
     def _lost_replies(self, nodes: str) -> int:
-        resets = [
-            self.add("connection", {}, 1 * MS, after=n * 200 * MS, aim=self._aim(nodes, "receive")) for n in range(4)
-        ]
+        """Some resets lose a request instead, such as the acknowledgement of a job."""
+        aims = [self._aim(nodes, "receive", "receive", "send") for _ in range(4)]
+        resets = [self.add("connection", {}, 1 * MS, after=n * 200 * MS, aim=aim) for n, aim in enumerate(aims)]
         return any(resets) * 700 * MS
 
     def _silence(self) -> int:
