@@ -15,9 +15,11 @@ from sim.cli import main
 from sim.explore.case import case_of
 from sim.explore.kill_matrix.fault_families import fault_families, without_family
 from sim.explore.kill_matrix.scenarios import MutantScenario
+from sim.explore.row import RunSummary
 from sim.explore.searching.delays import DelayBoundedStrategy
 from sim.explore.searching.strategies import SwarmStrategy
 from sim.explore.shrinking.materialise import with_drawn_faults
+from sim.explore.sweeps.needs import find_needs
 from sim.explore.sweeps.summary import summarise, sweep_exit_status, verdict_without_failures
 from sim.faults.kill import Kill
 from sim.faults.kinds import expanded, kinds_of
@@ -213,6 +215,13 @@ def test_a_search_that_runs_out_of_time_has_not_exhausted_its_orders() -> None:
 def test_a_sweep_over_a_range_refuses_to_find_needs(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["sweep", "scenarios/raft/swarm-auto.yaml", "--range", "network.loss=0%..1%", "--needs"]) == 4
     assert "--range and --needs cannot be used together" in capsys.readouterr().err
+
+
+def test_a_short_sweep_with_a_time_limit_is_not_followed_by_a_long_search_for_needs() -> None:
+    rows, reruns = [RunSummary((), 1, "violation")], []
+    assert not find_needs(_load(), rows, lambda case: reruns.append(case) or (), is_hurried=True)
+    assert not reruns
+    assert find_needs(_load(), rows, lambda _: ())
 
 
 def test_the_families_of_auto_are_its_faults() -> None:

@@ -47,13 +47,20 @@ class _FailingRun:
 
 
 def find_needs(
-    loaded: LoadedScenario, rows: Sequence[RunSummary], rerun: Callable[[SeededScenario], Iterable[RunSummary]]
+    loaded: LoadedScenario,
+    rows: Sequence[RunSummary],
+    rerun: Callable[[SeededScenario], Iterable[RunSummary]],
+    *,
+    is_hurried: bool = False,
 ) -> Mapping[RunSummary, Need]:
-    """Return the need of each failing run that could be explained with a quarter as many runs as the sweep has."""
+    """Return the need of each failing run that could be explained with a quarter as many runs as the sweep has.
+
+    A small sweep gets more than that, unless it `is_hurried` by a time limit.
+    """
     at_point = cache(lambda point: load_text(loaded.text, loaded.path, (*loaded.overrides, *point)))
     failing = [_FailingRun(at_point(row.varied_overrides), row) for row in rows if row.failed]
     failing.sort(key=lambda run: len(run.kinds))
-    reruns_left = min(max(_RERUNS_MIN, len(rows) // 4), _RERUNS_MAX)
+    reruns_left = min(max(0 if is_hurried else _RERUNS_MIN, len(rows) // 4), _RERUNS_MAX)
     needs: list[Need] = []
     for run in failing:
         if len(run.kinds) <= reruns_left and not any(map(run.is_explained_by, needs)):

@@ -236,7 +236,8 @@ class SweepRunner:
         spec, nemesis = self._spec, self._spec.loaded.scenario.nemesis
         if spec.find_needs or (nemesis is not None and nemesis.auto and not spec.until_failure):
             rows = [self._rows[key] for key in sorted(self._rows)]
-            self._needs = find_needs(spec.loaded, [row for row in rows if _is_reusable(row)], rerun)
+            is_hurried = spec.time_limit_s is not None and not spec.find_needs
+            self._needs = find_needs(spec.loaded, [*filter(_is_reusable, rows)], rerun, is_hurried=is_hurried)
 
     def _record(self, row: RunSummary) -> None:
         """Store a row, and warn once if its fingerprint (the hash of the run's trace) differs from the saved one."""
