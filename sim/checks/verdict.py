@@ -57,8 +57,9 @@ class Verdict:
         return self.status == "unknown" and not self.idle
 
     def is_of(self, name: str) -> bool:
-        """Return whether the verdict belongs to the check `name`. ``liveness`` also matches ``kv/liveness``."""
-        return any(candidate == name or candidate.endswith(f"/{name}") for candidate in (self.check, *self.aliases))
+        """Return whether the verdict belongs to the check `name`. ``eventually`` matches ``kv/eventually led``."""
+        candidates = (self.check, self.check.partition(" ")[0], *self.aliases)
+        return any(candidate == name or candidate.endswith(f"/{name}") for candidate in candidates)
 
     def _repr_html_(self) -> str:
         rows = [(STATUS_LABELS[self.status], self.check, self.detail)]
