@@ -13,6 +13,7 @@ from reports.page.sweeps import _data
 from sim import run, shrink, sweep
 from sim.cli import main
 from sim.explore.case import case_of
+from sim.explore.failure import FailureKind
 from sim.explore.kill_matrix.fault_families import fault_families, without_family
 from sim.explore.kill_matrix.scenarios import MutantScenario
 from sim.explore.row import RunSummary
@@ -218,7 +219,7 @@ def test_a_sweep_over_a_range_refuses_to_find_needs(capsys: pytest.CaptureFixtur
 
 
 def test_a_short_sweep_with_a_time_limit_is_not_followed_by_a_long_search_for_needs() -> None:
-    rows, reruns = [RunSummary((), 1, "violation")], []
+    rows, reruns = [RunSummary((), 1, "violation", failures=(FailureKind("x"),))], []
     assert not find_needs(_load(), rows, lambda case: reruns.append(case) or (), is_hurried=True)
     assert not reruns
     assert find_needs(_load(), rows, lambda _: ())
