@@ -9,10 +9,12 @@ async def ignore(_):
 
 class Client:
     connection = None
+    compression = "none"
 
     async def create(self):
         """With this limit, the stream has blocks of 32 kB."""
-        await (await self._stream()).add_stream(name="log", subjects=["log"], max_bytes=120_000)
+        stream = await self._stream()
+        await stream.add_stream(name="log", subjects=["log"], max_bytes=120_000, compression=self.compression)
 
     async def send(self):
         await (await self._stream()).publish("log", bytes(12_000))
@@ -39,3 +41,7 @@ class Client:
     async def _stream(self):
         self.connection = self.connection or await nats.connect("nats://n1", allow_reconnect=False, error_cb=ignore)
         return self.connection.jetstream()
+
+
+class Compressed(Client):
+    compression = "s2"
