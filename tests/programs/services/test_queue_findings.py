@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.slow, needs_linux, needs_servers, soak_only]
 
 FOLDER = Path(__file__).parents[3] / "scenarios" / "findings" / "queues"
 SYMPTOMS = {
+    "arq-deaf": "'plain-1': 'queued'",
     "arq-enqueue": "'plain-2': 'not_found'",
     "docket-waiter": "'locked-2': 'scheduled'",
     "dramatiq-consumer": "'retried-3': 'delayed'",
