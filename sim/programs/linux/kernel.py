@@ -241,6 +241,7 @@ class LinuxKernel:
                 processes.kill_threads(process)
         self._paths.clear()
         self.clock.close()
+        self.disk.mirrored.clear()  # their descriptors close, but faults still reach the disk
         self.real_files.close()
         self._launcher.close()
 

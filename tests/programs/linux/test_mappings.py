@@ -39,3 +39,10 @@ def test_a_mapping_does_not_repair_bit_rot(tmp_path: Path) -> None:
 def test_a_store_beyond_the_limit_of_a_file_is_reported(tmp_path: Path) -> None:
     result = on_node([build("page[SIZE - 1] = 1, pread(fd, &fd, 1, SIZE - 1)", tmp_path, 1 << 40)])
     assert any("storing beyond 1 GiB in a file is not simulated" in note for note in result.notes)
+
+
+def test_a_disk_can_fill_while_the_program_that_mapped_a_file_is_down(tmp_path: Path) -> None:
+    binary = build("puts(page), *page = 'A', pause()", tmp_path)
+    kill = {"at": "1s", "for": "1s", "crash": {"nodes": "n1", "disk": "keep"}}
+    full = {"at": "1500ms", "for": "100ms", "disk": {"nodes": "n1", "full": "0B"}}
+    assert output(on_node([binary], faults=[kill, full])) == ["", "A"]
