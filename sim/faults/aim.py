@@ -127,7 +127,7 @@ class EventTrigger:
         self.world.at(now + aim.within, lambda: self._time_out(wait))
 
     def _on_event(self, emitted: Emitted) -> None:
-        if emitted.node not in self._server_set:
+        if emitted.node not in self._server_set or not emitted.event.triggers_aim:
             return
         kind = type(emitted.event)
         self.counts[kind] += 1

@@ -58,6 +58,8 @@ class SystemCalls(Event):
 class SystemCall(Event):
     """One system call with its result, and the digest up to it. It is recorded only with the parameter `strace`."""
 
+    triggers_aim = False
+
     line: str
 
 

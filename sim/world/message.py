@@ -37,10 +37,13 @@ class Event(msgspec.Struct, frozen=True, array_like=True, tag=True):
 
     If an event type clears `traced`, only checks that name the type receive its events. They are not in the trace,
     so adding one changes no fingerprint. As evidence, such an event stands for the record that caused it.
+
+    A diagnostic clears `triggers_aim`, so that turning it on moves no aimed fault.
     """
 
     on_demand: ClassVar[bool] = False
     traced: ClassVar[bool] = True
+    triggers_aim: ClassVar[bool] = True
 
 
 class Unsimulated(Event):

@@ -183,3 +183,12 @@ def test_the_doctor_names_the_first_call_that_differs(tmp_path: Path) -> None:
     assert with_other_input(baseline.loaded, 1, False).fingerprint != baseline.fingerprint
     difference = find_difference(baseline.loaded, 1, ExecutionVariant("other input", with_other_input))
     assert re.search(r"(copy_file_range|read)\(.* = 3 .*(copy_file_range|read)\(.* = 5 ", repr(difference.divergence))
+
+
+def test_strace_does_not_move_an_aimed_fault(tmp_path: Path) -> None:
+    binary = compile_c('int main() { puts("up"); for (;;) usleep(10000); }', tmp_path)
+    kill = {"at": "5ms", "aim": "5s", "for": "100ms", "crash": {"disk": "keep"}}
+    runs = [on_node([binary], duration="6s", faults=[kill], strace=strace) for strace in (False, True)]
+    plain, traced = ([time for time, _, line in result.printed if line == "up"] for result in runs)
+    assert len(plain) == 2
+    assert traced == plain
