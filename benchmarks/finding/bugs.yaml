@@ -16,7 +16,9 @@ redis-everysec:
   from: servers/redis-everysec
   bug: [systems.kv.parameters.repair_aof=true]
   fix: [systems.kv.parameters.repair_aof=true, systems.kv.parameters.options.appendfsync=always]
-redis-sentinel: {from: servers/redis-sentinel, fix: [systems.kv.parameters.sentinels=false]}
+redis-sentinel:
+  from: servers/redis-sentinel
+  fix: [systems.kv.parameters.repair_aof=true, systems.kv.parameters.sentinels=false]
 etcd-lock: {from: servers/etcd-lock, fix: [systems.kv.parameters.fencing=true]}
 etcd-serializable-reads: {from: servers/etcd-serializable-reads, fix: [systems.kv.parameters.serializable=false]}
 postgres-async-commit: {from: servers/postgres-async-commit, fix: [systems.db.parameters.options.synchronous_commit=on]}

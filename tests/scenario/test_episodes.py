@@ -163,3 +163,12 @@ OWN = sim.Model("own", "a cluster", lambda system: put_command(system, Command([
 
 def test_a_model_that_puts_programs_meets_their_episodes():
     assert "connection" in kinds(loaded({"systems": {"kv": {"model": f"{__name__}:OWN"}}}))
+
+
+def test_only_a_store_that_stands_alone_is_crashed_as_it_starts():
+    def relapses(base):
+        faults = [one for plan in plans(loaded(base)) for one in plan if one.fault.verb == "crash"]
+        return {one.at_ns + one.for_ns.low + 1 for one in faults} & {one.at_ns for one in faults}
+
+    assert relapses({"systems": {"kv": {"model": f"{__name__}:OWN"}}})
+    assert not relapses(SERVICE)

@@ -112,8 +112,10 @@ class Mixed(Playbook):
     def _restarts(self, systems: list[str]) -> list[Episode]:
         deck: list[Episode] = []
         for name in systems:
-            episodes = (self._relapse, self._blackout) if name in self._backends else (self._deploy, self._kill)
+            episodes = (self._restart, self._blackout) if name in self._backends else (self._deploy, self._kill)
             deck += [partial(episode, name) for episode in (self._restart, *episodes)]
+            if name in self._backends and len(self.servers) == 1:  # a store that stays down hides the bugs above it
+                deck.append(partial(self._relapse, name))
         return deck
 
     def _brief(self) -> list[Episode]:
@@ -136,7 +138,6 @@ class Mixed(Playbook):
             *(partial(self._slow, name) for name in targets),
             *(partial(self._outage, name) for name in self._backends),
             *(partial(self._failover, name) for name in 4 * self._clusters),
-            self._silence,
             self._silence,
             self._no_name,
         ]
@@ -171,7 +172,8 @@ class Mixed(Playbook):
         Mostly their disks stall first. An answer that precedes its sync by a moment then precedes it by long.
         """
         names, lasts = self.servers[system], (2500 if system in self._clusters else 1500) * MS
-        stall = min(self._ms(200, 800), (self.end - self.now) // 2) if self.random.below(3) else 0
+        stalls = "power-cut" in self.allowed and self.random.below(3)
+        stall = min(self._ms(200, 800), (self.end - self.now) // 2) if stalls else 0
         if not self.crash(self._all(system), self._ms(2, 50), after=stall, cuts=9):
             return 0
         if stall:
