@@ -27,7 +27,8 @@ def find_installation(given: str, server: str) -> Path | None:
             return folder.resolve()
     if given:
         raise CannotRun(
-            f"there is no installation {given!r}; expected a path, or what `make more-servers reported-servers` gets"
+            f"there is no installation {given!r}; expected a path, or what "
+            "`make more-servers reported-servers findings-servers` gets"
         )
     return None
 
