@@ -20,6 +20,7 @@ Run one with `sim run scenarios/raft/calm.yaml`. That works in any folder once S
 | `<model>/` | the model without planted bugs. A `swarm` draws a mix of faults for each seed |
 | `<model>/mutants/` | scenarios that plant a bug or were written only to expose one, if the model has any |
 | `known_bugs/` | bugs of models and of real libraries, each with a seed that shows it |
+| `findings/` | bugs that were found in current releases of servers and libraries |
 | `servers/`, `services/`, `stores/`, `maelstrom/` | real programs as nodes |
 
 The column *expects* is empty where a scenario must pass."""
@@ -46,9 +47,13 @@ def _sections() -> Iterator[str]:
     files = sorted(FOLDER.rglob("*.yaml"), key=lambda file: (file.parent.parts, file.stem))
     tops = dict.fromkeys(file.relative_to(FOLDER).parts[0] for file in files)
     yield " · ".join(f"[{top}](#{top})" for top in tops)
-    for folder, members in groupby(files, key=lambda file: file.parent.relative_to(FOLDER)):
-        yield f"{'#' * (1 + len(folder.parts))} {folder.as_posix()}"
-        yield "\n".join(("| scenario | about | expects |", "|---|---|---|", *map(_row, members)))
+    for top in tops:
+        yield f"## {top}"
+        below = (file for file in files if file.is_relative_to(FOLDER / top))
+        for folder, members in groupby(below, key=lambda file: file.parent.relative_to(FOLDER)):
+            if len(folder.parts) > 1:
+                yield f"{'#' * (1 + len(folder.parts))} {folder.as_posix()}"
+            yield "\n".join(("| scenario | about | expects |", "|---|---|---|", *map(_row, members)))
 
 
 def page() -> str:
