@@ -359,3 +359,12 @@ def test_a_client_that_restarts_repeats_no_unique_value(project):
     result = project.run(**SCENARIO, faults=[{"at": "1s", "for": "10ms", "crash": {"nodes": "c1", "disk": "keep"}}])
     orders = [op.arg["order"] for op in result.history.ops if op.f == "checkout"]
     assert len(set(orders)) == len(orders) > 10
+
+
+@pytest.mark.parametrize(("module", "status"), [("installed", "unknown"), ("own", "pass")])
+def test_the_asserts_of_a_library_beside_the_client_prove_nothing(project, module, status):
+    project.write(installed="assert True", own="assert True")
+    (project.folder / "installed-1.0.dist-info").mkdir()
+    (project.folder / "installed-1.0.dist-info/RECORD").write_text("installed.py,,\n")
+    result = run_client(project, [*BUYER, "def verify(self, history):", f" import {module}"])
+    assert verdict(result, "verify").status == status

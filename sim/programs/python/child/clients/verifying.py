@@ -5,6 +5,7 @@ import asyncio
 import builtins
 import gc
 import inspect
+import os
 import re
 import reprlib
 import sys
@@ -12,6 +13,8 @@ import threading
 import traceback
 from collections.abc import Awaitable, Sequence
 from concurrent.futures import Future
+from contextlib import suppress
+from functools import cache
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 from typing import Any, ClassVar, NamedTuple
@@ -245,13 +248,32 @@ def _with_notes(node: ast.expr) -> ast.expr:
     return node
 
 
+def _is_installed(path: str) -> bool:
+    """Whether pip has put a file into another folder on the path, as with `--target`."""
+    folders = (folder for folder in sys.path if path.startswith(str(folder)))
+    return any(os.path.normpath(path) in _installed_files(folder) for folder in folders)
+
+
+@cache
+def _installed_files(folder: str) -> set[str]:
+    """The import has listed the folder already. To list it again would move the fingerprints of all clients."""
+    files: set[str] = set()
+    for name in sorted(getattr(sys.path_importer_cache.get(folder), "_path_cache", ())):
+        if name.endswith(".dist-info"):
+            with suppress(OSError), open(os.path.join(folder, name, "RECORD"), "rb") as record:
+                files.update(
+                    os.path.normpath(os.path.join(folder, os.fsdecode(line.split(b",")[0]))) for line in record
+                )
+    return files
+
+
 def _explain_assertions(package: str) -> None:
     """Rewrite the user's modules as they are imported. The client's `package` is one of them, even if installed."""
     get_code = SourceFileLoader.get_code
 
     def rewritten(loader: SourceFileLoader, name: str) -> CodeType | None:
         path = loader.get_filename(name)
-        if is_library_file(path) and name.partition(".")[0] != package:
+        if name.partition(".")[0] != package and (is_library_file(path) or _is_installed(path)):
             return get_code(loader, name)
         tree = _Rewriter(path).visit(ast.parse(loader.get_data(path), path))
         code: CodeType = compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True)
