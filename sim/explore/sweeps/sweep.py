@@ -23,6 +23,7 @@ from sim.explore.sweeps.spec import SweepSpec, SweepTasks
 from sim.explore.workers.dispatch import check_worker_code, dispatch
 from sim.explore.workers.pool import PoolError, WorkerPool, open_pool
 from sim.explore.workers.worker import WorkerTask, new_campaign, run_task
+from sim.scenario.episodes import SEEDS_A_BOOT, shares_boot
 from sim.scenario.loader import load_text
 
 if TYPE_CHECKING:
@@ -215,9 +216,12 @@ class SweepRunner:
                 self._raise_if_broken()
 
     def _raise_if_broken(self) -> None:
-        spec, seeds = self._spec, self._spec.seeds[:_BROKEN_SEEDS]
+        """Seeds that share a boot fail together, so they count as one."""
+        spec = self._spec
+        count = 1 + (_BROKEN_SEEDS - 1) * (SEEDS_A_BOOT if shares_boot(spec.loaded.scenario, spec.seeds[0]) else 1)
+        seeds = spec.seeds[:count]
         rows = (self._rows.get((point, seed)) for point in spec.points for seed in seeds)
-        if len(seeds) == _BROKEN_SEEDS and all(row and row.cannot_run for row in rows):
+        if len(seeds) == count and all(row and row.cannot_run for row in rows):
             first = self._rows[spec.points[0], seeds[0]]
             raise CannotRun(
                 f"{first.failures[0].sentence}: {first.detail}\n"

@@ -45,14 +45,19 @@ def _playbook(scenario: Scenario, seed: int, outages: list[Outage]) -> Playbook 
     return playbook if playbook and playbook.applies() else None
 
 
+def shares_boot(scenario: Scenario, seed: int) -> bool:
+    """The first seeds do not: a short sweep uses no snapshots, and gains more from different boots."""
+    nemesis = scenario.nemesis
+    if nemesis is None or not nemesis.episodes or "boot_seed" in nemesis.keep or seed < SEEDS_A_BOOT:
+        return False
+    return scenario.count_from == "ready" and scenario.boot_seed is None and suits_snapshots(scenario)
+
+
 def drawn_settings(scenario: Scenario, seed: int) -> Iterator[tuple[str, object]]:
     """Yield (path, value) for each setting that this seed of `auto` changes."""
-    nemesis, playbook = scenario.nemesis, _playbook(scenario, seed, [])
-    assert nemesis is not None
+    playbook = _playbook(scenario, seed, [])
     yield from auto.drawn_settings(scenario, seed) if playbook is None else playbook.settings()
-    may_share_boot = scenario.count_from == "ready" and scenario.boot_seed is None and "boot_seed" not in nemesis.keep
-    may_share_boot &= seed >= SEEDS_A_BOOT  # a short sweep uses no snapshots, and gains more from different boots
-    if nemesis.episodes and may_share_boot and suits_snapshots(scenario):
+    if shares_boot(scenario, seed):
         yield "boot_seed", seed // SEEDS_A_BOOT
 
 

@@ -163,3 +163,12 @@ def test_all_mistakes_of_a_compose_file_are_reported_at_once(project, capsys):
     )
     assert main(["validate", "a.yaml"]) == 4
     assert len(capsys.readouterr().out.splitlines()) == 9
+
+
+@pytest.mark.parametrize(("keep", "stops"), [([], False), (["boot_seed"], True)])
+def test_one_bad_boot_does_not_stop_a_sweep(project, capsys, keep, stops):
+    project.load(
+        version=2, systems={"s": system(command="sh -c nonesuch", ready="up")}, nemesis={"auto": True, "keep": keep}
+    )
+    main(["sweep", "scenario.yaml", "--seeds", "16..21", "--executor", "serial"])
+    assert ("The sweep has stopped" in capsys.readouterr().err) == stops
