@@ -331,6 +331,7 @@ class Running:
         inconclusive = self._why_inconclusive(limit_message, history, verdicts)
         warnings = [*self._refusals.notes(), *world.notes.items(), *((note, note) for note in self._loaded.notes)]
         unhelpful = [*self._never_acted_notes(), *(note for bound in self._checks for note in bound.check.run_notes)]
+        unhelpful += self._idle_option_notes()
         verdict = worst_status((*verdicts, *(Verdict("run", "unknown", reason) for reason in inconclusive)))
         return Run(
             scenario=scenario.name,
@@ -463,6 +464,14 @@ class Running:
         if self.world.origin and any(fault.after is not None for fault in self._plan.faults):
             note += "; `after` sees the first start only with `count_from: boot`"
         return (note,)
+
+    def _idle_option_notes(self) -> Iterator[str]:
+        scenario = self.scenario
+        aims = (entry.when.aim for entry in scenario.faults)
+        if self._programs is None and any(aim and (aim.step or aim.calls) for aim in aims):
+            yield "only real programs have the `step` or `calls` of an `aim`, so its fault waited for all of `within`"
+        if any(phase.at >= scenario.duration for entry in scenario.workload for phase in entry.phases):
+            yield "a phase of the workload begins after the run's `duration`"
 
     def _never_acted_notes(self) -> tuple[str, ...]:
         """Return a note on each injected fault that had no effect. The run has not really tested such a fault.

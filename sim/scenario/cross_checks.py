@@ -163,6 +163,8 @@ def _validate_verbs(
     if entry.phases and entry.operations is not None:
         yield (*path, "phases"), "phases change random operations; remove them or `operations`"
     for number, phase in enumerate(entry.phases):
+        if not (phase.reads or phase.rate):
+            yield (*path, "phases", number), "this phase changes nothing; expected `reads: true` or a `rate`"
         if phase.reads and not any(entry.mix.get(verb) if entry.mix else verb in model.verbs for verb in READS):
             yield (*path, "phases", number, "reads"), f"expected {' or '.join(READS)} among the workload's verbs"
     for number, operation in enumerate(entry.operations or ()):

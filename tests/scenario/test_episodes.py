@@ -172,3 +172,23 @@ def test_only_a_store_that_stands_alone_is_crashed_as_it_starts():
 
     assert relapses({"systems": {"kv": {"model": f"{__name__}:OWN"}}})
     assert not relapses(SERVICE)
+
+
+def test_options_that_do_nothing_are_not_passed_over():
+    with pytest.raises(ScenarioErrors, match="changes nothing"):
+        loaded(RAFT, workload={"phases": [{"at": "1s", "for": "1s"}]})
+    workload = {"phases": [{"at": "9s", "for": "1s", "reads": True}]}
+    faults = [{"at": "0s", "aim": {"within": "1ms", "step": "send"}, "pause": {}}]
+    notes = " ".join(sim.run(loaded(RAFT, False, workload=workload, faults=faults, duration="3s")).notes)
+    assert "begins after" in notes
+    assert "only real programs" in notes
+
+
+def test_max_down_counts_neither_clients_nor_the_servers_of_other_systems():
+    def faults(base):
+        return [one.fault for _, own in drawn(loaded(base, {"max_down": 1})) for one in own]
+
+    assert any(getattr(fault, "nodes", ()) == ("db/servers",) for fault in faults(SERVICE))
+    five = {**RAFT, "systems": {"kv": {"model": "raft", "nodes": 5}}, "workload": {"clients": 2}}
+    sides = [fault.groups[0] for fault in faults(five) if getattr(fault, "groups", None)]
+    assert {("leader", "c1"), ("leader", "c2")} & set(sides)

@@ -2,6 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from sim.faults.aim import Aim
 from sim.faults.fault import FAULTS, YamlOptions
@@ -117,20 +118,27 @@ class Playbook(ABC):
         name, aimed = f"nemesis-{len(self._faults)}", Aim.model_validate(aim) if aim else None
         planned = PlannedFault(name, fault, at, None, Range(lasts, lasts), "skip", times=1, aim=aimed)
         if at < self.end:
-            if not self._has_room_for(planned):
+            if not self._has_room_for(planned, options):
                 return False
             self._faults.append(planned)
         return True
 
-    def _has_room_for(self, planned: PlannedFault) -> bool:
+    def _has_room_for(self, planned: PlannedFault, options: YamlOptions) -> bool:
         if "max_down" not in self.nemesis.model_fields_set:
             return True
         servers = sum(map(len, self.servers.values()))
-        outage = outage_of(planned, self.end, servers, self.scenario.machines.restart)
+        fault = planned.fault.model_validate({key: self._only_servers(value) for key, value in options.items()})
+        outage = outage_of(replace(planned, fault=fault), self.end, servers, self.scenario.machines.restart)
         if exceeds_max_down(outage, self._outages, max_down_of(self.scenario, self.nemesis, servers)):
             return False
         self._outages.append(outage)
         return True
+
+    def _only_servers(self, option: object) -> object:
+        """An outage is estimated without the names, so it would count clients, and `db/servers` as all servers."""
+        if isinstance(option, list):
+            return [self._only_servers(member) for member in option if member not in self.clients]
+        return next((list(names) for name, names in self.servers.items() if option == f"{name}/servers"), option)
 
     def crash(self, nodes: str, lasts: int, *, after: int = 0, aim: YamlOptions | None = None, cuts: int = 1) -> bool:
         """Crash in a way that is allowed. A power cut is `cuts` times as likely as a crash of the process."""
