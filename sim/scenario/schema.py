@@ -440,6 +440,8 @@ class Scenario(Section):
     """The disks and clocks of the servers."""
     workload: tuple[WorkloadEntry, ...] = ()
     """The clients: one entry, or a list of them."""
+    restarted_clients: Literal["start-over", "resume"] = "start-over"
+    """Whether a client that restarts repeats its listed `operations`, and that of a model its values."""
     tests: TestsEntry | None = None
     """Commands whose exit statuses and assertions judge the run. `{}` runs the test templates."""
     faults: Annotated[tuple[FaultEntry, ...], _ALREADY_VALIDATED] = ()

@@ -44,6 +44,7 @@ DEFAULTS: Final = (
     Default("nemesis.at_calls", "0%", "50%", "`auto` aims half of the crashes of programs at file calls.", _is_auto),
     Default("nemesis.episodes", False, True, "`auto` plays sequences of faults that are known to hurt.", _is_auto),
     Default("lookups", "ordered", "shuffled", "With `compose`, all replicas get traffic.", lambda it: "compose" in it),
+    Default("restarted_clients", "start-over", "resume", "A client that restarts repeats no operation and no value."),
     Default("limits.storm", None, 200_000, "A storm of messages between real programs ends the run."),
     Default("recovery.wait", "after-verify", "before-verify", "`verify` meets a service that has recovered."),
 )  # fmt: skip

@@ -42,7 +42,8 @@ class Kind(NamedTuple):
 
     def pattern(self) -> str:
         """Return a regular expression that a text of this kind matches."""
-        return rf"^{_NUMBER}({'|'.join(re.escape(unit) for unit in self.units)})$"
+        names = (*self.units, *(alias for alias, unit in _UNIT_ALIASES.items() if unit in self.units))
+        return rf"^ *({_NUMBER} *({'|'.join(map(re.escape, names))}) *){'+' * ('s' in self.units)}$"
 
     def parse(self, value: object) -> int:
         """Return `value` in the base unit. Raise ValueError with a suggestion if it is invalid."""

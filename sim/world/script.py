@@ -60,16 +60,23 @@ class Script:
     surge_until_ns: int = 0
     origin: Callable[[], int] = field(default=lambda: 0, repr=False, compare=False)
     phases: tuple[Phase, ...] = ()
+    resumes: bool = False
+    """Whether a client that restarts goes on where it was. Otherwise it starts over."""
+    begun: list[Step] = field(default_factory=list, repr=False, compare=False)
+    """The steps that the client has begun. It may crash while it waits for one that it has taken."""
 
     def steps(self, stream: Stream, *, serial: int = 0) -> Iterator[Step]:
         """Yield the steps. `stream` is the client's random stream, and values are numbered from `serial` + 1."""
+        done = len(self.begun) if self.resumes else 0
+        if self.resumes:
+            del self.taken[done:]
         if self.literal is not None:
-            for step in self.literal:
+            for step in self.literal[done:]:
                 self.taken.append((max(self.now(), step.at_ns or 0), step))
                 yield step if step.at_ns is None else replace(step, at_ns=self.origin() + step.at_ns)
             return
         gaps = Exponential(1000 * SECOND // self.rate_mhz)
-        last_read = None
+        serial, last_read = max(serial, done), None
         while True:
             serial += 1
             wait = gaps.draw(stream) // (self.surge if self.now() < self.surge_until_ns else 1)

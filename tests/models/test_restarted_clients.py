@@ -29,3 +29,18 @@ def test_every_request_has_a_name_of_its_own(scenario: str, verb: str) -> None:
 
 def test_the_llm_cache_raises_no_alarm() -> None:
     assert not restarted("llm_cache/calm").failed
+
+
+def test_in_version_2_no_value_is_written_twice() -> None:
+    def repeats(version: int) -> int:
+        history = restarted("raft/calm", "duration=3s", "settle=0s", f"version={version}").history
+        return max(Counter(op.arg for op in history if op.f == "put").values())
+
+    assert (repeats(1), repeats(2)) == (2, 1)
+
+
+@pytest.mark.parametrize(("version", "values"), [(1, "aabc"), (2, "abc")])
+def test_in_version_2_listed_operations_go_on_where_they_were(version: int, values: str) -> None:
+    listed = "workload={operations: [{at: 1s, put: [x, a]}, {at: 1505ms, put: [x, b]}, {at: 2s, put: [x, c]}]}"
+    history = restarted("raft/calm", listed, "duration=3s", "settle=0s", f"version={version}").history
+    assert "".join(op.arg for op in history if op.f == "put") == values

@@ -65,6 +65,7 @@ PLAIN = "version: 1\nname: a\nduration: 5s\nsystems: {kv: {model: raft}}\n"
     [
         PLAIN + "checks: [causal, read-your-writes, {durability: }]\n",
         PLAIN + "faults: [{at: 1s, crash: }]\n",
+        PLAIN + "limits: {verify: 10min, start: 1m30s}\nnetwork: {loss: 1 %, latency: 1 ms .. 2 ms}\n",
         PLAIN.replace("name: a", "name: Überlast-检查-Тест"),
     ],
 )
