@@ -28,6 +28,7 @@ while [ -e standby.signal ]; do
 done &
 exec postgres -D /data
 """
+_REMEDY = "PostgreSQL is known to refuse the lock file of a crashed start; `remove_lock_file: true` removes it"
 
 
 class Settings(ServerSettings):
@@ -70,6 +71,7 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
         ready="database system is ready to accept",
         leader=("database system is ready to accept connections", "database system is shut down"),
         helpers=["initdb", "postgres"],
+        remedies={'lock file "postmaster.pid"': _REMEDY},
     )
 
 

@@ -10,6 +10,7 @@ for file in "$0/$1" "$0/$2"; do [ -e "$file" ] && echo y | redis-check-aof --fix
 shift 2
 exec "$@"
 """
+_REMEDY = "Redis is known to refuse its log after a power cut; `repair_aof: true` repairs it, as an operator would"
 
 
 class Settings(ServerSettings):
@@ -47,6 +48,7 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
         ready="Ready to accept connections",
         leader=("Running mode=standalone|MASTER MODE enabled", "Connecting to MASTER"),
         helpers=["redis-server", *["redis-check-aof"] * settings.repair_aof],
+        remedies={} if settings.repair_aof else {"-check-aof --fix": _REMEDY},
     )
 
 

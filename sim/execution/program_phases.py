@@ -129,8 +129,13 @@ class ProgramPhases:
         if broken:
             self._verdict = recovery.verdict_on_broken(broken)
             return
-        with simulating():
-            self._world.run_steps(recovery.wait(), self._scenario.limits.events)
+        try:
+            with simulating():
+                self._world.run_steps(recovery.wait(), self._scenario.limits.events)
+        except BaseException as stop:  # such as a sweep's limit of wall time
+            for line in recovery.awaited():
+                stop.add_note(line)
+            raise
         if self._world.is_halted:
             return
         if faults and recovery.has_only_rejections():

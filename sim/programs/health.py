@@ -26,6 +26,7 @@ class Exit:
     ready_ns: int | None
     how: str
     words: str
+    remedy: str = ""
 
     def describe(self) -> str:
         return f"{self.how} after printing: {self.words}" if self.words else f"{self.how}, and printed nothing"

@@ -3,7 +3,7 @@
 import os
 import signal
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -60,6 +60,7 @@ class Supervised(Actor):
     """
 
     machine: Machine  # it owns the sockets, and outlives the program
+    remedies: Mapping[str, str] = {}
     awaited_sign = ""
     """What the program must have done to be ready, as in "listened on port 80". Without one it is ready at once."""
     stop_signal: int = signal.SIGTERM.value
@@ -218,8 +219,9 @@ class Supervised(Actor):
         health, node = self.machine.health, self._node
         self.update_health()
         is_failure = bool(code) and not self._sigterm_sent
-        how = self._describe_exit(code)
-        health.record(Exit(node._world.now, node.incarnation, is_failure, self.ready_ns, how, excerpt(self.output())))
+        how, output = self._describe_exit(code), self.output()
+        remedy = next((remedy for text, remedy in self.remedies.items() if any(text in line for line in output)), "")
+        health.record(Exit(node._world.now, node.incarnation, is_failure, self.ready_ns, how, excerpt(output), remedy))
         if not code and not self._sigterm_sent:
             health.has_succeeded = True
             health.has_worked |= not self.awaited_sign

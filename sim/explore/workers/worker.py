@@ -194,8 +194,9 @@ def run_seed(
             row = snapshots.run(
                 loaded, seed, summarise, keep_trace=collect_coverage, confirm=confirm_failures, limit=limit
             )
-    except OutOfTime:
+    except OutOfTime as stop:
         row = timeout_summary(varied_overrides, seed, time.perf_counter() - wall_start_s, 0)
+        row = replace(row, detail="; ".join((row.detail, *getattr(stop, "__notes__", ()))))
     except (Exception, SystemExit) as error:
         site = error.site if isinstance(error, ModelCrash) else find_crash_site(error, 0)
         row = crash_summary(site, varied_overrides, seed, 0, 0)

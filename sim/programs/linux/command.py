@@ -71,6 +71,8 @@ class Command:
     stop_grace_ns: int | None = None
     is_idle: bool = False
     """Whether the node starts no process by itself, and only waits for test commands."""
+    remedies: Mapping[str, str] = field(default_factory=dict)
+    """What a failed `recovery` advises, by a text that the program has printed before it exited."""
 
     @property
     def probe(self) -> Sequence[str]:

@@ -131,6 +131,7 @@ class LinuxNode(Supervised):
         self._fatal_signal = 0
         self._last_lines: deque[str] = deque(maxlen=_LAST_LINES)
         self._command, self._folders, self._expand = command, folders, expand
+        self.remedies = command.remedies
         self._kernel: LinuxKernel | None = None
         self._has_listened = False
         self.lines_by_pid: deque[tuple[int, int, str]] = deque(maxlen=1_000)

@@ -114,7 +114,8 @@ class Recovery:
         if self._gone_for_good():
             return
         back_off(world, enabled=True)
-        while self._look(is_last=world.now >= began + self._limit_ns):
+        incarnations = {node: node.incarnation for node in self._servers()}
+        while self._look(is_last=world.now >= began + self._limit_ns) or self._awaits_only_uptime(incarnations):
             yield world.now + max(POLL_INTERVAL, (world.now - began) // 50 // MS * MS)
         back_off(world, enabled=False)
         for system in self._scripts:
@@ -136,6 +137,18 @@ class Recovery:
                     client.stop_probing()
         is_blocked = any(has_ended(node) and not _is_ready(node) and not health.has_worked for node, health in servers)
         return not (is_last or is_blocked or all(problem.is_final for problem in self._problems))
+
+    def _awaits_only_uptime(self, incarnations: "Mapping[Node, int]") -> bool:
+        """A server that was ready in time may show beyond the limit that it stays up, unless it keeps restarting."""
+        limit_ns = self._began_ns + self._limit_ns
+        timely = {
+            node.name
+            for node, first in incarnations.items()
+            if isinstance(actor := node.actor, Supervised) and not actor.has_ended
+            if actor.ready_ns is not None and actor.ready_ns <= limit_ns and node.incarnation - first <= 1
+        }
+        troubles = self._troubles()
+        return bool(troubles) and all(one.variant == "exits" and one.subject in timely for one in troubles)
 
     def _server_problem(self, node: "Node", health: Health, *, is_last: bool) -> _Problem | None:
         actor, last = node.actor, health.last_exit
@@ -244,6 +257,12 @@ class Recovery:
         doubtful = (problem for problem in self._problems if problem.variant in ("", _REJECTED))
         return [(f"recovery of {problem.subject}", f"{problem.subject} {problem.text}") for problem in doubtful]
 
+    def awaited(self) -> Iterator[str]:
+        """Say why an unfinished wait was still going on."""
+        for problem in self._troubles()[:1]:
+            yield f"it was waiting for recovery, since {problem.subject} {problem.text}"
+            yield from self._remedies() or ["`recovery: {within: TIME}` shortens that wait"]
+
     def verdict(self) -> Verdict | None:
         """Judge what `wait` has found. Returns None if there was nothing to recover from."""
         if gone := self._gone_for_good():
@@ -260,8 +279,13 @@ class Recovery:
         advice = f"`recovery: {{within: TIME}}` waits longer than {format_ns(self._limit_ns)}"
         return Verdict(
             NAME, "fail", detail, "liveness", at_ns=self._waited_until_ns, variant=troubles[0].variant,
-            because=(*others, *[advice] * (not troubles[0].is_final)),
+            because=(*others, *(self._remedies() or [advice] * (not troubles[0].is_final))),
         )  # fmt: skip
+
+    def _remedies(self) -> list[str]:
+        down = {problem.subject for problem in self._problems if problem.variant == "exits"}
+        exits = (health.last_exit for node, health in self._servers().items() if node.name in down)
+        return [*dict.fromkeys(last.remedy for last in exits if last is not None and last.remedy)]
 
     def _success(self, when: str, *, has_excuses: bool) -> Verdict | None:
         """That a program merely runs is too little to let a run pass."""

@@ -123,7 +123,9 @@ def test_a_repair_of_the_log_lets_redis_start_and_hides_no_lost_write(
         settle="500ms", recovery={"within": "2s"},
         faults=[{"after": after, "times": 8, "for": "10ms", "crash": {"disk": "reordered"}}],
     )  # fmt: skip
-    assert [verdict.check for verdict in run(scenario).failed] == failed
+    verdicts = run(scenario).failed
+    assert [verdict.check for verdict in verdicts] == failed
+    assert any("`repair_aof: true`" in line for verdict in verdicts for line in verdict.because) != repair
 
 
 @pytest.mark.parametrize(("standby", "verdict"), [("n2", "pass"), ("", "fail")])

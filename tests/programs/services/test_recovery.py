@@ -4,6 +4,9 @@ import pytest
 
 import sim
 from sim.cli import main
+from sim.explore.workers.watchdog import OutOfTime
+from sim.explore.workers.worker import run_seed
+from sim.programs.promises.recovery import Recovery
 from sim.world.crash_site import ModelCrash
 from sim.world.units import SECOND
 from tests.programs.linux.running import needs_linux
@@ -327,3 +330,29 @@ def test_a_failure_is_saved_with_its_whole_trace_and_shrinks(project, capsys):
     saved = sim.open_run("runs/service/1")
     assert saved.find_recording(saved).trace
     assert main(["replay", "runs/service/1"]) == 0
+
+
+@pytest.mark.parametrize(("last_failure", "status"), [(1, "pass"), (99, "fail")])
+def test_a_short_limit_leaves_a_server_time_to_show_that_it_stays_up(project, last_failure, status):
+    script = f"echo >> starts; echo up; sleep 3; [ $(wc -l < starts) -le {1 + last_failure} ] && exit 1; sleep 999"
+    result = scripted(project, script, {"duration": "5s", "recovery": {"within": "2s"}}, ready="up")
+    assert verdict(result, "recovery").status == status
+
+
+def test_in_version_2_a_restarted_client_keeps_to_its_list(project):
+    listed = [{"at": at, "put": ["x", at]} for at in ("100ms", "550ms", "900ms")]
+    faults = [{**KILL[0], "crash": {"nodes": "c1", "disk": "keep"}}]
+    ops = served(project, version=2, workload={"operations": listed}, faults=faults).history.ops
+    assert [(op.arg, op.call_ns * 10 // SECOND) for op in ops] == [("100ms", 1), ("550ms", 6), ("900ms", 9)]
+
+
+def test_a_seed_that_runs_out_of_wall_time_says_what_had_not_recovered(project, monkeypatch):
+    def cut_short(recovery, wait=Recovery.wait):
+        yield next(wait(recovery))
+        raise OutOfTime
+
+    monkeypatch.setattr(Recovery, "wait", cut_short)
+    systems = {"s": system(command=["sh", "-c", "mkdir once && echo up && sleep 99"], ready="up")}
+    row = run_seed(project.load(systems=systems, faults=KILL), 1)
+    assert row.outcome == "unknown"
+    assert "waiting for recovery, since n1 has exited" in row.detail
