@@ -22,7 +22,7 @@ var (
 	storeName     = flag.String("store", "boltdb", "boltdb or wal")
 	reads         = flag.String("reads", "verify", "verify (with VerifyLeader) or log (with Apply)")
 	voters        = flag.Int("voters", 99, "how many of the servers vote at first")
-	chores        = flag.String("chores", "", "what a leader does now and then: some of transfer,demote,remove")
+	chores        = flag.String("chores", "", "what a leader does now and then: some of transfer,demote,remove,leave")
 	snapshotEvery = flag.Uint64("snapshot-every", 8192, "SnapshotThreshold")
 	trailing      = flag.Uint64("trailing", 10240, "TrailingLogs")
 	segment       = flag.Int("segment", 1<<20, "the bytes of a segment of the WAL")
@@ -112,6 +112,8 @@ func (s *server) chore(all []raft.Server) (string, raft.Future) {
 		return name, s.DemoteVoter(target, 0, time.Second)
 	case "remove":
 		return name, s.RemoveServer(target, 0, time.Second)
+	case "leave":
+		return name, s.RemoveServer(raft.ServerID(flag.Arg(0)), 0, time.Second)
 	default:
 		return name, s.LeadershipTransfer()
 	}
