@@ -368,3 +368,13 @@ def test_the_asserts_of_a_library_beside_the_client_prove_nothing(project, modul
     (project.folder / "installed-1.0.dist-info/RECORD").write_text("installed.py,,\n")
     result = run_client(project, [*BUYER, "def verify(self, history):", f" import {module}"])
     assert verdict(result, "verify").status == status
+
+
+@pytest.mark.slow
+def test_a_library_that_verify_does_not_import_leaves_the_fingerprint(project):
+    project.write(own="assert True")
+    body = [*BUYER, "def verify(self, history):", " import own"]
+    before = run_client(project, body).fingerprint
+    (project.folder / "unused-1.0.dist-info").mkdir()
+    (project.folder / "unused-1.0.dist-info/RECORD").write_text("unused.py,,\n")
+    assert run_client(project, body).fingerprint == before

@@ -5,6 +5,7 @@ import asyncio
 import builtins
 import gc
 import inspect
+import io
 import os
 import re
 import reprlib
@@ -256,11 +257,11 @@ def _is_installed(path: str) -> bool:
 
 @cache
 def _installed_files(folder: str) -> set[str]:
-    """The import has listed the folder already. To list it again would move the fingerprints of all clients."""
+    """Use the import system's listing of the folder, and read as it does. Other calls would move fingerprints."""
     files: set[str] = set()
     for name in sorted(getattr(sys.path_importer_cache.get(folder), "_path_cache", ())):
         if name.endswith(".dist-info"):
-            with suppress(OSError), open(os.path.join(folder, name, "RECORD"), "rb") as record:
+            with suppress(OSError), io.open_code(os.path.join(folder, name, "RECORD")) as record:
                 files.update(
                     os.path.normpath(os.path.join(folder, os.fsdecode(line.split(b",")[0]))) for line in record
                 )
