@@ -71,7 +71,7 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
         ready="database system is ready to accept",
         leader=("database system is ready to accept connections", "database system is shut down"),
         helpers=["initdb", "postgres"],
-        remedies={'lock file "postmaster.pid"': _REMEDY},
+        remedies={} if settings.remove_lock_file else {'lock file "postmaster.pid"': _REMEDY},
     )
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import date
+from functools import partial
 
 from sim.faults.selectors import Roster, resolve
 from sim.model import Model, System, find_model
@@ -32,6 +33,7 @@ def deploy(
     now: Callable[[], int] = lambda: 0,
     path: str = "scenario.yaml",
     origin: Callable[[], int] = lambda: 0,
+    has_restarted: Callable[[str], bool] = lambda _: False,
 ) -> list[Deployment]:
     """Let each system's model register its actor factories.
 
@@ -44,6 +46,8 @@ def deploy(
         parameters = model.parameters.model_validate(dict(entry.parameters))
         mutant = None if entry.mutant is None else model.mutants[entry.mutant]
         own = [replace(script, now=now, origin=origin) for script in workloads[name]]
+        if scenario.restarted_clients == "resume":
+            own = [replace(script, has_resumed=partial(has_restarted, script.client)) for script in own]
         system = System(name, servers[name], parameters, mutant, own)
         system.folders = folders
         model.build(system)

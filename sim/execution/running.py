@@ -131,8 +131,13 @@ class Running:
         return scenario
 
     def _deploy(self) -> list[Deployment]:
-        path = self._loaded.path
-        return deploy(self.scenario, lambda: self.world.now - self.world.origin, path, lambda: self.world.origin)
+        return deploy(
+            self.scenario,
+            now=lambda: self.world.now - self.world.origin,
+            path=self._loaded.path,
+            origin=lambda: self.world.origin,
+            has_restarted=lambda name: name in self.world.nodes and self.world.nodes[name].incarnation > 1,
+        )
 
     def _program_phases(self) -> ProgramPhases | None:
         systems = [item.system for item in self._deployments if item.system.runs_programs]
@@ -495,7 +500,12 @@ class Running:
         """Return the workload steps that were due before the end of the run, in time order."""
         scripts = [script for item in self._deployments for script in item.system.scripts]
         end = self.world.now - self.world.origin
-        taken = [(script.client, at, step) for script in scripts for at, step in script.taken if at < end]
+        taken = [
+            (script.client, at, step)
+            for script in scripts
+            for index, (at, step) in enumerate(script.taken)
+            if at < end and not (index in script.not_begun and script.has_resumed())
+        ]
         return tuple(sorted(taken, key=lambda item: item[1]))
 
     def _reproduce(self) -> str:

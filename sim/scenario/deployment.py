@@ -1,7 +1,5 @@
 """Derives the names of the simulated servers and clients, and each client's workload (`Script`), from a scenario."""
 
-from dataclasses import replace
-
 from sim.model import Model, find_model
 from sim.scenario.schema import Scenario, WorkloadEntry
 from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, package_of
@@ -64,8 +62,7 @@ def scripts(scenario: Scenario) -> dict[str, list[Script]]:
         if system not in by_system:
             continue  # validation reports the unknown system
         prefix = "" if single_system else f"{system}/"
-        own = _scripts_of(scenario, entry, system, prefix, len(by_system[system]))
-        by_system[system] += [replace(script, resumes=scenario.restarted_clients == "resume") for script in own]
+        by_system[system] += _scripts_of(scenario, entry, system, prefix, len(by_system[system]))
     return by_system
 
 

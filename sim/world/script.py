@@ -60,23 +60,25 @@ class Script:
     surge_until_ns: int = 0
     origin: Callable[[], int] = field(default=lambda: 0, repr=False, compare=False)
     phases: tuple[Phase, ...] = ()
-    resumes: bool = False
-    """Whether a client that restarts goes on where it was. Otherwise it starts over."""
-    begun: list[Step] = field(default_factory=list, repr=False, compare=False)
-    """The steps that the client has begun. It may crash while it waits for one that it has taken."""
+    has_resumed: Callable[[], bool] = field(default=lambda: False, repr=False, compare=False)
+    """Returns whether the client has restarted, and goes on where it was."""
+    not_begun: set[int] = field(default_factory=set, repr=False, compare=False)
+    """The indices in `taken` of the steps that the client waits for, or was waiting for when it crashed."""
 
     def steps(self, stream: Stream, *, serial: int = 0) -> Iterator[Step]:
         """Yield the steps. `stream` is the client's random stream, and values are numbered from `serial` + 1."""
-        done = len(self.begun) if self.resumes else 0
-        if self.resumes:
-            del self.taken[done:]
+        done = 0
+        if self.taken and self.has_resumed():
+            if self.taken[-1][0] > self.now():  # a client with a loop of its own does not say what it waits for
+                self.not_begun.add(len(self.taken) - 1)
+            serial, done = max(serial, len(self.taken)), len(self.taken) - len(self.not_begun)
         if self.literal is not None:
             for step in self.literal[done:]:
                 self.taken.append((max(self.now(), step.at_ns or 0), step))
                 yield step if step.at_ns is None else replace(step, at_ns=self.origin() + step.at_ns)
             return
         gaps = Exponential(1000 * SECOND // self.rate_mhz)
-        serial, last_read = max(serial, done), None
+        last_read = None
         while True:
             serial += 1
             wait = gaps.draw(stream) // (self.surge if self.now() < self.surge_until_ns else 1)

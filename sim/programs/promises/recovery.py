@@ -139,16 +139,21 @@ class Recovery:
         return not (is_last or is_blocked or all(problem.is_final for problem in self._problems))
 
     def _awaits_only_uptime(self, incarnations: "Mapping[Node, int]") -> bool:
-        """A server that was ready in time may show beyond the limit that it stays up, unless it keeps restarting."""
+        """A server that was ready in time may show beyond the limit that it stays up, unless it exits in a loop."""
         limit_ns = self._began_ns + self._limit_ns
         timely = {
             node.name
             for node, first in incarnations.items()
             if isinstance(actor := node.actor, Supervised) and not actor.has_ended
-            if actor.ready_ns is not None and actor.ready_ns <= limit_ns and node.incarnation - first <= 1
+            if actor.ready_ns is not None and actor.ready_ns <= limit_ns
+            if node.incarnation - first <= 1 or self._outlives_last_start(actor)
         }
         troubles = self._troubles()
         return bool(troubles) and all(one.variant == "exits" and one.subject in timely for one in troubles)
+
+    def _outlives_last_start(self, actor: Supervised) -> bool:
+        last, up_ns = actor.machine.health.last_exit, self._world.now - (actor.ready_ns or 0)
+        return last is None or last.ready_ns is None or up_ns > last.at_ns - last.ready_ns
 
     def _server_problem(self, node: "Node", health: Health, *, is_last: bool) -> _Problem | None:
         actor, last = node.actor, health.last_exit

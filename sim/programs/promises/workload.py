@@ -39,7 +39,7 @@ class WorkloadRunner(Supervised):
         self._operations: dict[int, Operation] = {}
         self._steps: Iterator[Step] | None = None
         self._mix = {} if script is None else dict(script.mix)  # `_steps` draws from it, and `probe` changes it
-        self._due_step: tuple[int, Step] | None = None  # with the handle of the call that awaits it
+        self._due_step: tuple[Any, ...] = ()
         self._is_parked = False  # whether a step is due, but the run's duration is over
         self._probing_since_ns: int | None = None
         self._has_timed_out = False  # the last operation
@@ -133,12 +133,12 @@ class WorkloadRunner(Supervised):
             world.at(world.now, self._shed_abandoned_calls)
             return
         step = next(self._steps or iter(()), None)
-        if step is None:
+        if step is None or self.script is None:
             self.notify((handle, "step", None))
             return
-        self._due_step = (handle, step)
-        has_resumed = self.script is not None and self.script.resumes and self._node.incarnation > 1
-        age = world.now - world.origin if has_resumed else self.clock.elapsed() - self._started_at
+        self._due_step = (handle, "step", (step.verb, step.key, step.arg))
+        self.script.not_begun.add(len(self.script.taken) - 1)
+        age = world.now - world.origin if self.script.has_resumed() else self.clock.elapsed() - self._started_at
         wait = step.wait_ns if step.at_ns is None else step.at_ns - world.origin - age
         if self._probing_since_ns is not None:
             gap_max = _PROBE_GAP_AFTER_TIMEOUT_MAX if self._has_timed_out else _PROBE_GAP_MAX
@@ -153,10 +153,9 @@ class WorkloadRunner(Supervised):
     def next_operation(self) -> None:
         """Deliver the scheduled operation. Do not rename this method: traces record its name."""
         self._is_parked = self._node._world.in_epilogue and self._probing_since_ns is None
-        if not self._is_parked and self.script is not None and self._due_step is not None:
-            handle, step = self._due_step
-            self.script.begun.append(step)
-            self.notify((handle, "step", (step.verb, step.key, step.arg)))
+        if not self._is_parked and self.script is not None:
+            self.script.not_begun.discard(len(self.script.taken) - 1)
+            self.notify(self._due_step)
 
     # The history.
 

@@ -356,3 +356,20 @@ def test_a_seed_that_runs_out_of_wall_time_says_what_had_not_recovered(project, 
     row = run_seed(project.load(systems=systems, faults=KILL), 1)
     assert row.outcome == "unknown"
     assert "waiting for recovery, since n1 has exited" in row.detail
+
+
+@pytest.mark.parametrize("early", ["", "echo up;"])
+def test_a_server_may_fail_several_starts_within_a_short_limit(project, early):
+    script = f"echo >> starts; {early} case $(wc -l < starts) in [2-5]) exit 1; esac; echo up; sleep 999"
+    assert scripted(project, script, {"recovery": {"within": "8s"}}, ready="up").verdict == "pass"
+
+
+def test_a_client_that_crashes_between_operations_and_then_in_one_repeats_no_value(project):
+    project.write(served=SERVER + "\n    class Slow:\n        def put(self, key, value): time.sleep(0.3)")
+    systems = {"s": system(main="served:main", client="served:Slow")}
+    faults = [{"at": f"{at}s", "for": "10ms", "crash": {"nodes": "c1", "disk": "keep"}} for at in range(1, 9)]
+    workload = {"clients": 1, "rate": "3/s", "mix": {"put": 1}}
+    result = project.run(version=2, systems=systems, faults=faults, workload=workload, duration="10s")
+    values = [op.arg for op in result.history.ops]
+    assert len(set(values)) == len(values) > 8
+    assert [step.arg for _, _, step in result.steps] == values
