@@ -218,7 +218,8 @@ class SweepRunner:
     def _raise_if_broken(self) -> None:
         """Seeds that share a boot fail together, so they count as one."""
         spec = self._spec
-        count = 1 + (_BROKEN_SEEDS - 1) * (SEEDS_A_BOOT if shares_boot(spec.loaded.scenario, spec.seeds[0]) else 1)
+        is_shared = any(shares_boot(spec.loaded.scenario, seed) for seed in spec.seeds[:_BROKEN_SEEDS])
+        count = 1 + (_BROKEN_SEEDS - 1) * (SEEDS_A_BOOT if is_shared else 1)
         seeds = spec.seeds[:count]
         rows = (self._rows.get((point, seed)) for point in spec.points for seed in seeds)
         if len(seeds) == count and all(row and row.cannot_run for row in rows):

@@ -170,5 +170,5 @@ def test_one_bad_boot_does_not_stop_a_sweep(project, capsys, keep, stops):
     project.load(
         version=2, systems={"s": system(command="sh -c nonesuch", ready="up")}, nemesis={"auto": True, "keep": keep}
     )
-    main(["sweep", "scenario.yaml", "--seeds", "16..21", "--executor", "serial"])
+    main(["sweep", "scenario.yaml", "--seeds", "15..20", "--executor", "serial"])
     assert ("The sweep has stopped" in capsys.readouterr().err) == stops
