@@ -20,6 +20,8 @@ network: {latency: 5ms}
 workload:
   system: worker
   operations:
+    - {at: 500ms, submit: [job, plain-0]}
+    - {at: 4s, submit: [job, plain-reset]}  # fails on the client's old connection
     - {at: 5s, submit: [job, plain-1]}
 faults:
   - {at: 2s, for: 1100ms, pause: {nodes: store/n1}}

@@ -15,6 +15,7 @@ FOLDER = Path(__file__).parents[3] / "scenarios" / "findings" / "queues"
 SYMPTOMS = {
     "arq-deaf": "'plain-1': 'queued'",
     "arq-enqueue": "'plain-2': 'not_found'",
+    "celery-fetch": "'plain-1': 'gone'",
     "docket-waiter": "'locked-2': 'scheduled'",
     "dramatiq-consumer": "'retried-3': 'delayed'",
     "dramatiq-fetch": "'plain-1': 'stored'",
