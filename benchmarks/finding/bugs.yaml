@@ -21,7 +21,9 @@ redis-sentinel:
   fix: [systems.kv.parameters.repair_aof=true, systems.kv.parameters.sentinels=false]
 etcd-lock: {from: servers/etcd-lock, fix: [systems.kv.parameters.fencing=true]}
 etcd-serializable-reads: {from: servers/etcd-serializable-reads, fix: [systems.kv.parameters.serializable=false]}
-postgres-async-commit: {from: servers/postgres-async-commit, fix: [systems.db.parameters.options.synchronous_commit=on]}
+postgres-async-commit:
+  from: servers/postgres-async-commit
+  fix: [systems.db.parameters.remove_lock_file=true, systems.db.parameters.options.synchronous_commit=on]
 postgres-failover:
   from: servers/postgres-failover
   systems:
@@ -33,7 +35,7 @@ postgres-failover:
 postgres-torn-pages:
   from: servers/postgres-torn-pages
   sign: (?!.*postmaster.pid)
-  fix: [systems.db.parameters.options.full_page_writes=on]
+  fix: [systems.db.parameters.remove_lock_file=true, systems.db.parameters.options.full_page_writes=on]
 
 # A bug of a server. `make reported-servers` gets it.
 etcd-14370:
