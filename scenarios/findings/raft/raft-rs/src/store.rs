@@ -1,4 +1,4 @@
-//! The log and the lists. raft-rs brings no store, so this is the simplest safe one: a file that is replaced as a whole.
+//! The log and the lists. raft-rs has no durable store, so this is the simplest one: a file that is replaced as a whole.
 
 use protobuf::{CodedInputStream, Message as _};
 use raft::{GetEntriesContext, StorageError, prelude::*};
