@@ -17,18 +17,18 @@ LIBRARIES: Final = ROOT / "build" / "finding"
 _TEXT = Path(__file__).with_name("bugs.yaml").read_text("utf-8")
 BUGS: Final[dict[str, dict[str, Any]]] = yaml.safe_load(_TEXT.replace("LIBRARIES", str(LIBRARIES)))
 _TAKEN = ("systems", "network", "machines", "workload", "checks")
+_PIP = (sys.executable, "-m", "pip", "install", "--quiet", "--target")
+_NPM = ("npm", "install", "--silent", "--ignore-scripts", "--prefix", ".")
 _INSTALLS = {
-    "celery-8091": (
-        "python",
-        [sys.executable, "-m", "pip", "install", "--quiet", "--target", "python"],
-        ["celery==5.2.7", "kombu==5.2.4", "redis==4.5.1", "setuptools<70"],
-    ),
-    "bullmq-reconnect": (
-        "node_modules",
-        ["npm", "install", "--silent", "--ignore-scripts", "--prefix", "."],
-        ["bullmq-old@npm:bullmq@6.1.2", "bullmq-new@npm:bullmq@6.9.0", "ioredis@5.11.1"],
-    ),
+    "celery-8091": {
+        "python": [*_PIP, "python", "celery==5.2.7", "kombu==5.2.4", "redis==4.5.1", "setuptools<70"],
+        "fixed": [*_PIP, "fixed", "celery==5.7.0", "kombu==5.7.0", "redis==8.2.1"],
+    },
+    "bullmq-reconnect": {
+        "node_modules": [*_NPM, "bullmq-old@npm:bullmq@6.1.2", "bullmq-new@npm:bullmq@6.9.0", "ioredis@5.11.1"],
+    },
 }
+"""For each bug, the folders that it needs and the commands that make them."""
 
 
 def _hash(name: str) -> int:
@@ -45,11 +45,10 @@ def first_seed(name: str) -> int:
 
 
 def install(name: str) -> None:
-    if name in _INSTALLS:
-        folder, command, packages = _INSTALLS[name]
+    for folder, command in _INSTALLS.get(name, {}).items():
         if not (LIBRARIES / folder).exists():
             LIBRARIES.mkdir(parents=True, exist_ok=True)
-            subprocess.run([*command, *packages], cwd=LIBRARIES, check=True)
+            subprocess.run(command, cwd=LIBRARIES, check=True)
 
 
 def scenario_of(name: str, *, version: int = 2, fixed: bool = False) -> LoadedScenario:

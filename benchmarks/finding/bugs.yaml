@@ -93,6 +93,7 @@ celery-8091:
         client: on_celery:Client
   workload: {system: worker, clients: 2, rate: 2/s}
   bug: ["systems.worker.parameters.environment.PYTHONPATH=/app:LIBRARIES/python"]
+  fix: ["systems.worker.parameters.environment={PYTHONPATH: '/app:LIBRARIES/fixed', TIMEOUT_S: 5}"]
 rq-2079:
   systems:
     redis: *redis

@@ -1,9 +1,12 @@
+import os
 from typing import Any
 
 import job_promises
 from celery import Celery
 
 app = Celery(broker="redis://redis")
+if "TIMEOUT_S" in os.environ:
+    app.conf.broker_transport_options = {"socket_timeout": int(os.environ["TIMEOUT_S"])}
 work = app.task(name="work")(job_promises.work)
 
 
