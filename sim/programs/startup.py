@@ -76,6 +76,19 @@ def condition_of(node: "Node") -> str:
     return "has only just started" if last is None else f"has exited at {format_ns(last.at_ns)} with {last.describe()}"
 
 
+def half_open_note(world: "World") -> str:
+    """Name a connection on which a server may wait for ever. Its own output would not show that."""
+    for node in health_of_servers(world):
+        assert isinstance(node.machine, Machine)
+        for connection in node.machine.half_open():
+            (peer, port, _), when = connection.key, format_ns(connection.written_ns // MS * MS)
+            return (
+                f"{node.name} wrote to {peer}:{port} at {when}, and has no reply. "
+                "The peer has forgotten that connection, so only a timeout or a TCP keepalive ends a read from it"
+            )
+    return ""
+
+
 def note_readiness(world: "World") -> None:
     """Leave a note on each server that has never been ready, and for which others may wait."""
     for node, health in health_of_servers(world).items():

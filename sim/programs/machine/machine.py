@@ -4,7 +4,7 @@ When the program is killed, the machine closes its connections with FIN or RST. 
 """
 
 import errno
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from copy import deepcopy
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
@@ -151,13 +151,18 @@ class Machine:
 
     def latest_connection(self) -> list[Connection]:
         """Return the ends, this one first, of the open connection to another node that was written to last."""
-        pairs = []
+        return max(self._open_ends(), key=lambda ends: max(end.written_ns for end in ends), default=[])
+
+    def half_open(self) -> list[Connection]:
+        """Return the connections with an unanswered request that their peer no longer knows."""
+        return [own for own, *far in self._open_ends() if not far and own.awaits_reply]
+
+    def _open_ends(self) -> Iterator[list[Connection]]:
         for own in self._connection_by_handle.values():
             peer, peer_port, port = own.key
             if peer != self.node.name and not own.handshaking:
                 far = machine_of(self.world.nodes[peer])._connections.get((self.node.name, port, peer_port))
-                pairs.append([own] if far is None else [own, far])
-        return max(pairs, key=lambda ends: max(end.written_ns for end in ends), default=[])
+                yield [own] if far is None else [own, far]
 
     def snapshot_disk(self) -> Callable[["Machine"], None]:
         """Copy the disk. Returns a function that puts the copy into a machine whose program is not running."""

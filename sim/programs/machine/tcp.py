@@ -102,6 +102,7 @@ class Connection:
         self.silenced = 0
         """The number of faults that make it ignore all segments."""
         self.written_ns = -1
+        self._wrote_last = False
         self.syn_retries = SYN_RETRIES
         self.local_host = self.peer_host = ""
         self._opened_at = self._idle_since = events.now
@@ -164,6 +165,12 @@ class Connection:
         self.send_buffer_bytes = size
         self._send_buffer_grows = False
 
+    @property
+    def awaits_reply(self) -> bool:
+        """Whether this end has connected and written, and has since got only acknowledgements. It resends nothing."""
+        is_quiet = not (self._retransmit_queue or self._unsent or self.fin_received or self._discarded)
+        return self._sends_syn and self._wrote_last and is_quiet
+
     def statistics(self) -> Statistics:
         in_flight = len(self._retransmit_queue)
         return Statistics(
@@ -183,7 +190,7 @@ class Connection:
         return self._receive_buffer_bytes - self.unread_bytes
 
     def write(self, data: bytes) -> None:
-        self.written_ns = self._events.now
+        self.written_ns, self._wrote_last = self._events.now, True
         fits = 0 < len(data) <= MSS and self._bytes_in_flight + len(data) <= self._peer_window
         if fits and not (self._unsent or self.handshaking or self._discarded):  # the usual case needs no buffering
             self._bytes_in_flight += len(data)
@@ -353,6 +360,7 @@ class Connection:
             self.abort()
         else:
             self.unread_bytes += len(data)
+            self._wrote_last = False
             if type(data) is UrgentByte:
                 self._handler.on_urgent(self, bytes(data))
             else:

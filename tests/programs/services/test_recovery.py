@@ -373,3 +373,43 @@ def test_a_client_that_crashes_between_operations_and_then_in_one_repeats_no_val
     values = [op.arg for op in result.history.ops]
     assert len(set(values)) == len(values) > 8
     assert [step.arg for _, _, step in result.steps] == values
+
+
+CALLER = """
+    import os, socket, time
+
+    def store():
+        peer = socket.create_server(("0.0.0.0", 7000)).accept()[0]
+        peer.recv(9)
+        peer.sendall(os.environ["REPLY"].encode())
+        time.sleep(1e6)
+
+    def worker():
+        time.sleep(0.1)
+        peer = socket.create_connection(("db", 7000))
+        peer.sendall(b"poll")
+        peer.recv(9)
+        time.sleep(1e6)
+
+    class Client:
+        def submit(self):
+            pass
+
+        def verify(self, history):
+            assert not history
+"""
+
+
+@pytest.mark.parametrize(
+    ("disk", "reply", "is_named"), [("torn", "", True), ("torn", "ok", False), ("keep", "", False)]
+)
+def test_a_failed_run_names_a_request_on_a_half_open_connection(project, disk, reply, is_named):
+    project.write(caller=CALLER)
+    systems = {
+        "db": system(main="caller:store", environment={"REPLY": reply}),
+        "w": system(main="caller:worker", client="caller:Client"),
+    }
+    faults = [{**KILL[0], "crash": {"nodes": "db/n1", "disk": disk}}]
+    result = project.run(systems=systems, faults=faults, workload={"system": "w", "clients": 1})
+    assert result.verdict == "fail"
+    assert any("w/n1 wrote to db/n1:7000" in note for note in result.notes) == is_named
