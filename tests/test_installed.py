@@ -96,7 +96,8 @@ def test_no_module_in_it_imports_by_a_name_that_may_be_the_users(wheel: Path) ->
 
 def test_a_wheel_from_the_source_distribution_is_the_same(wheel: Path, tmp_path: Path) -> None:
     with tarfile.open(_build(ROOT, "sdist", tmp_path / "sdist")) as archive:
-        archive.extractall(tmp_path, filter="data")
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Debian 12's Python has none
+        archive.extractall(tmp_path)
     again = _build(next(tmp_path.glob("seedstorm-*")), "wheel", tmp_path / "wheel")
     assert again.read_bytes() == wheel.read_bytes()
 
