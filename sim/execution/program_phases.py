@@ -178,12 +178,11 @@ class ProgramPhases:
 
     def with_recovery(self, run: Run, *, judged: bool, doubt: Callable[[Verdict], Verdict]) -> Run:
         """Add the notes of `recover` to a result, and if checks are `judged` its verdict."""
-        from sim.programs.startup import half_open_note
+        from sim.programs.startup import half_open_notes
 
         notes = [*self._notes]
-        may_hang = self.has_found_something or any(verdict.is_of("verify") for verdict in run.failed)
-        if may_hang and (half_open := half_open_note(self._world)):
-            notes.append(("half-open connection", half_open))
+        if self.has_found_something or any(verdict.is_of("verify") for verdict in run.failed):
+            notes += half_open_notes(self._world)
         run = replace(run, notes=(*run.notes, *(note for _, note in notes)), warnings=(*run.warnings, *notes))
         if self._verdict is None or not judged:
             return run

@@ -76,17 +76,16 @@ def condition_of(node: "Node") -> str:
     return "has only just started" if last is None else f"has exited at {format_ns(last.at_ns)} with {last.describe()}"
 
 
-def half_open_note(world: "World") -> str:
-    """Name a connection on which a server may wait for ever. Its own output would not show that."""
+def half_open_notes(world: "World") -> Iterator[tuple[str, str]]:
+    """Yield (kind, note) for each server and peer with such a connection. The server's output would not show it."""
     for node in health_of_servers(world):
         assert isinstance(node.machine, Machine)
-        for connection in node.machine.half_open():
-            (peer, port, _), when = connection.key, format_ns(connection.written_ns // MS * MS)
-            return (
-                f"{node.name} wrote to {peer}:{port} at {when}, and has no reply. "
-                "The peer has forgotten that connection, so only a timeout or a TCP keepalive ends a read from it"
+        for (peer, port), at_ns in {one.key[:2]: one.written_ns for one in node.machine.half_open()}.items():
+            yield (
+                f"half-open connection from {node.name} to {peer}:{port}",
+                f"{node.name} wrote to {peer}:{port} at {format_ns(at_ns // MS * MS)}, on a connection that the peer "
+                "has forgotten. If it waits for a reply, only a timeout or a TCP keepalive ends that",
             )
-    return ""
 
 
 def note_readiness(world: "World") -> None:
