@@ -81,11 +81,11 @@ def half_open_notes(world: "World") -> Iterator[tuple[str, str]]:
     for node in health_of_servers(world):
         assert isinstance(node.machine, Machine)
         for (peer, port), at_ns in {one.key[:2]: one.written_ns for one in node.machine.half_open()}.items():
-            yield (
-                f"half-open connection from {node.name} to {peer}:{port}",
+            note = (
                 f"{node.name} wrote to {peer}:{port} at {format_ns(at_ns // MS * MS)}, on a connection that the peer "
-                "has forgotten. If it waits for a reply, only a timeout or a TCP keepalive ends that",
+                "has forgotten. If it waits for a reply, only a timeout or a TCP keepalive ends that"
             )
+            yield f"half-open connection from {node.name} to {peer}:{port}", note
 
 
 def note_readiness(world: "World") -> None:

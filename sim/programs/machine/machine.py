@@ -154,9 +154,8 @@ class Machine:
         return max(self._open_ends(), key=lambda ends: max(end.written_ns for end in ends), default=[])
 
     def half_open(self) -> list[Connection]:
-        """Return the connections with an unanswered request that their peer no longer knows. A twin might."""
-        lone = (own for own, *far in self._open_ends() if not far and own.peer not in self.world.network.twins)
-        return [own for own in lone if own.awaits_reply]
+        """Return the connections with an unanswered request that their peer no longer knows."""
+        return [own for own, *far in self._open_ends() if not far and own.awaits_reply]
 
     def _open_ends(self) -> Iterator[list[Connection]]:
         for own in self._connection_by_handle.values():

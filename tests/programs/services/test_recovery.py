@@ -401,20 +401,15 @@ CALLER = """
 
 
 @pytest.mark.parametrize(
-    ("fault", "reply", "is_named"),
-    [
-        ({**KILL[0], "crash": {"nodes": "db/n1"}}, "", True),
-        ({**KILL[0], "crash": {"nodes": "db/n1"}}, "ok", False),
-        ({**KILL[0], "crash": {"nodes": "db/n1", "disk": "keep"}}, "", False),
-        ({"at": "10ms", "byzantine": {"nodes": "db/n1", "twin": {"with": "w/n1"}}}, "", False),
-    ],
+    ("disk", "reply", "is_named"), [("torn", "", True), ("torn", "ok", False), ("keep", "", False)]
 )
-def test_a_failed_run_names_a_request_on_a_half_open_connection(project, fault, reply, is_named):
+def test_a_failed_run_names_a_request_on_a_half_open_connection(project, disk, reply, is_named):
     project.write(caller=CALLER)
     systems = {
         "db": system(main="caller:store", environment={"REPLY": reply}),
         "w": system(main="caller:worker", client="caller:Client"),
     }
-    result = project.run(systems=systems, faults=[fault], workload={"system": "w", "clients": 1})
+    faults = [{**KILL[0], "crash": {"nodes": "db/n1", "disk": disk}}]
+    result = project.run(systems=systems, faults=faults, workload={"system": "w", "clients": 1})
     assert result.verdict == "fail"
     assert any("w/n1 wrote to db/n1:7000" in note for note in result.notes) == is_named
