@@ -1,7 +1,6 @@
 """A run that starts from a snapshot is the run that starts from nothing."""
 
 import os
-import select
 import signal
 import subprocess
 import time
@@ -251,10 +250,13 @@ def test_a_program_in_a_busy_loop_ends_at_the_time_limit(snapshots, project, ech
         monkeypatch.setattr(Channel, "adopt", lambda self, pid: (pids.write(f"{pid}\n"), adopt(self, pid)))
         assert "wall time" in worker.run_seed(loaded, 1, timeout_s=1, snapshots=snapshots if is_copy else None).detail
     for pid in map(int, (project.folder / "pids").read_text().split()):
-        with suppress(ProcessLookupError), os.fdopen(os.pidfd_open(pid), "rb") as process:
-            if not select.select([process], [], [], 20)[0]:
-                os.kill(pid, signal.SIGKILL)
-                pytest.fail("it was still running")
+        deadline = time.monotonic() + 20
+        with suppress(ProcessLookupError, FileNotFoundError):
+            while Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] not in "ZX":
+                time.sleep(0.01)
+                if time.monotonic() > deadline:
+                    os.kill(pid, signal.SIGKILL)
+                    pytest.fail("it was still running")
 
 
 @pytest.mark.parametrize("how", [{"main": "work:main"}, {"command": "python -S /app/work.py"}])
