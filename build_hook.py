@@ -6,6 +6,7 @@ in the wheel, because users have packages with these names. The hook also compil
 
 import ast
 import runpy
+import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -42,6 +43,7 @@ class Hook(BuildHookInterface[BuilderConfig]):
 
     def _add_compiled_parts(self, build_data: dict[str, Any]) -> None:
         """Compile what `command:` needs. Where that fails, the wheel stays pure, and only `command:` says why."""
+        sys.path.insert(0, self.root)
         build, folder = runpy.run_path(str(Path(self.root, C_PARTS, "build.py"))), Path(self._directory.name, "built")
         try:
             build["compile_parts"](folder)

@@ -38,7 +38,8 @@ RANKS = {
     "sim.programs.containers": 2,
     "sim.programs.placeholders": 1,
     "sim.programs.machine.addresses": 0,
-    "sim.programs.linux.x86_64.build": 0,
+    "sim.programs.host": 0,
+    "sim.programs.abi": 1,
     "sim.programs.python.child": 4,
     "sim.execution": 0,
     "sim.execution.deploy": 4,
@@ -225,3 +226,9 @@ def test_a_run_loads_nothing_heavy_and_nothing_of_real_programs() -> None:
     words = ["run", "scenarios/raft/calm.yaml", "--set", "duration=3s", "--set", "settle=1s", "--no-save"]
     code = f"from sim.cli import main; main({words!r})\nassert 'sim.programs' not in __import__('sys').modules"
     assert not loaded_after(code) & {"pandas", "matplotlib", "distributed", "numpy", "networkx", "jinja2"}
+
+
+def test_what_all_programs_share_imports_no_kind_of_program() -> None:
+    shared = [file for folder in ("abi", "machine", "containers") for file in ROOT.glob(f"sim/programs/{folder}/*.py")]
+    kinds = ("sim.programs.linux", "sim.programs.python")
+    assert [(module_of(file), name) for file in shared for name in imports_of(file) if name.startswith(kinds)] == []

@@ -8,7 +8,7 @@ from pathlib import Path
 from sim.commands.usage import UsageError
 from sim.programs.containers.compose import Json, read_project, replicas_of
 from sim.programs.containers.references import find_image
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.scenario.schema import TestsEntry
 
 _HEAD = """version: 2

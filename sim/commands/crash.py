@@ -17,7 +17,8 @@ from sim.commands.workers import executor_of, report_worker_errors, worker_optio
 from sim.explore.crashes.commands import FAULTS, CrashTest, CrashTestError
 from sim.explore.crashes.result import CrashResult
 from sim.output.suggestions import did_you_mean
-from sim.programs.linux.x86_64.build import Unavailable, built_parts
+from sim.programs.host import Unavailable
+from sim.programs.linux.x86_64.build import built_parts
 from sim.world.quantities import DURATION
 
 

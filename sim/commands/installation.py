@@ -9,7 +9,8 @@ from typing import NamedTuple
 from sim.execution.running import run
 from sim.model import find_model, model_names
 from sim.programs.containers.compose import compose_command
-from sim.programs.linux.x86_64.build import Unavailable, built_parts
+from sim.programs.host import Unavailable
+from sim.programs.linux.x86_64.build import built_parts
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import LoadedScenario, load_text
 from sim.world.crash_site import ModelCrash

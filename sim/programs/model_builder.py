@@ -9,8 +9,8 @@ from functools import partial
 from typing import Any, Literal
 
 from sim.model import Model, Parameters, System
+from sim.programs.host import Unavailable
 from sim.programs.linux.command import Command, Probe, input_files
-from sim.programs.linux.x86_64.build import Unavailable
 from sim.programs.machine.machine import Machine
 from sim.programs.placeholders import with_addresses, with_names
 from sim.programs.promises.antithesis import Assertions

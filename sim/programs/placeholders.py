@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from sim.output.suggestions import did_you_mean
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.programs.machine.addresses import hostname
 
 _NAMES, _ADDRESS = "name|index|peers", r"ip(?::[\w./-]+)?"

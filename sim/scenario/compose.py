@@ -9,7 +9,7 @@ import yaml
 
 from sim.output.suggestions import did_you_mean
 from sim.programs.containers.compose import Json, Project, Service, aliases_of, read_project, replicas_of, sources_of
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.scenario.errors import Problem, ScenarioErrors
 from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.schema import ComposeEntry

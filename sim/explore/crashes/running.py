@@ -19,7 +19,8 @@ from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs.files import RegularFile
 from sim.programs.linux.fs.vfs import Attributes, Directory, Entry, Regular
 from sim.programs.linux.kernel import LinuxKernel
-from sim.programs.linux.node import LinuxMachine, LinuxNode
+from sim.programs.linux.linux_machine import LinuxMachine
+from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.tasks import Thread
 from sim.scenario.loader import LoadedScenario, load_text
 from sim.world.crash_site import ModelCrash

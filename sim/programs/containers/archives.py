@@ -15,7 +15,7 @@ import msgspec
 
 from sim.programs.containers import layers
 from sim.programs.containers.images import Config, Image, cached_image, folder_of, store_image
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 
 T = TypeVar("T")
 Digest = Annotated[str, msgspec.Meta(pattern=r"^sha256:[0-9a-f]{64}\Z")]

@@ -20,7 +20,7 @@ from sim.programs.containers.images import Config, Healthcheck, Image
 from sim.programs.containers.options import Probe, probe_of, usual_readiness
 from sim.programs.containers.pins import PROJECTS, RECEIVED_PROJECTS
 from sim.programs.containers.references import find_image, plain_words
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.programs.placeholders import escaped
 from sim.world.units import MS, SECOND, US
 

@@ -11,7 +11,7 @@ import msgspec
 
 from sim.output.files import write_atomically
 from sim.programs.containers.layers import LINKS_FOLLOWED_MAX, File
-from sim.programs.linux.x86_64.build import cache_folder
+from sim.programs.host import cache_folder
 
 DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

@@ -21,7 +21,7 @@ from typing import IO, Any, Final
 
 import msgspec
 
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 
 BYTES_MAX: Final = 32 << 30
 ENTRIES_MAX: Final = 2_000_000

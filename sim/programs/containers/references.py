@@ -20,7 +20,7 @@ from sim.output.files import write_atomically
 from sim.programs.containers.archives import full_name, open_archive, show_progress
 from sim.programs.containers.images import Image, cached_image, folder_of
 from sim.programs.containers.pins import PINS, Pin
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 
 _NAME = re.compile(r"([\w.-]+(:\d+)?/)?[a-z0-9][a-z0-9._/-]*(:\w[\w.-]*)?(@sha256:[0-9a-f]{64})?", re.ASCII)
 _ARCHIVE_SUFFIXES = (".tar", ".tar.gz", ".tgz", ".tar.xz")

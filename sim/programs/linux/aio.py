@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from errno import EAGAIN, EBADF, EINVAL
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PROT_READ
 
-from sim.programs.linux.abi.aio import Iocb, IoEvent
-from sim.programs.linux.abi.structure import LONG, ULONG
+from sim.programs.abi.aio import Iocb, IoEvent
+from sim.programs.abi.structure import LONG, ULONG
 from sim.programs.linux.calls import HANDLERS, Blocking, Errno, Int, Unsupported, system_call
 from sim.programs.linux.clocks import deadline_after, read_time
 from sim.programs.linux.pipes import EventFd

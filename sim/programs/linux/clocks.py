@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from errno import EINVAL, EOPNOTSUPP, EPERM
 from typing import Final, NamedTuple, Protocol
 
-from sim.programs.linux.abi.structure import LONG
-from sim.programs.linux.abi.time import Timespec, Timeval, Timex
+from sim.programs.abi.structure import LONG
+from sim.programs.abi.time import Timespec, Timeval, Timex
 from sim.programs.linux.calls import Blocking, Errno, Int, always, system_call
 from sim.programs.linux.real_files import RealFiles
 from sim.programs.linux.tasks import CLOCK_TICK, Process, Thread

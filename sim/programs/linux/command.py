@@ -19,8 +19,9 @@ from sim.programs.containers.images import Image
 from sim.programs.containers.options import ContainerOptions, command_line, signal_number
 from sim.programs.containers.options import Probe as Probe
 from sim.programs.containers.references import find_image
+from sim.programs.host import Unavailable
 from sim.programs.linux.shell_scripts import programs_named
-from sim.programs.linux.x86_64.build import Unavailable, built_parts
+from sim.programs.linux.x86_64.build import built_parts
 from sim.programs.supervised import Supervisor
 
 APP: Final = "/app"

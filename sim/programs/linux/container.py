@@ -10,6 +10,7 @@ from errno import ENOENT
 from msgspec import structs
 
 from sim.programs.containers.options import Bind, command_line, signal_number, usual_readiness
+from sim.programs.host import Unavailable
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.command import Command, Installation, find_source, image_of
 from sim.programs.linux.credentials import CONTAINER_CAPABILITIES, Credentials
@@ -20,7 +21,6 @@ from sim.programs.linux.fs.vfs import Directory, Regular, walk
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.tasks import INIT
-from sim.programs.linux.x86_64.build import Unavailable
 from sim.programs.machine.machine import Machine
 from sim.programs.placeholders import escaped
 

@@ -9,8 +9,8 @@ from errno import EINVAL, EPERM, ESRCH
 from functools import partial
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from sim.programs.linux.abi.processes import CapabilityData
-from sim.programs.linux.abi.structure import INT, UINT
+from sim.programs.abi.processes import CapabilityData
+from sim.programs.abi.structure import INT, UINT
 from sim.programs.linux.calls import Errno, Int, always, register, system_call
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from select import POLLIN, POLLOUT
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 from weakref import WeakKeyDictionary
 
-from sim.programs.linux.abi.descriptors import Iovec
+from sim.programs.abi.descriptors import Iovec
 from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.fs.vfs import Attributes, VNode
 from sim.programs.linux.tasks import Thread, WaitQueue

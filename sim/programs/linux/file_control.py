@@ -12,8 +12,8 @@ from functools import partial
 from resource import RLIMIT_NOFILE
 from typing import Final, NamedTuple
 
+from sim.programs.abi.structure import INT, LONG, UINT, ULONG
 from sim.programs.linux import sigio
-from sim.programs.linux.abi.structure import INT, LONG, UINT, ULONG
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, system_call
 from sim.programs.linux.descriptors import File, set_close_on_exec
 from sim.programs.linux.fs import locks

@@ -4,8 +4,8 @@ import operator
 from contextlib import suppress
 from errno import EAGAIN, EDEADLK, EINTR, EINVAL, ENOSYS, EPERM, ESRCH, ETIMEDOUT
 
-from sim.programs.linux.abi.processes import RobustListHead
-from sim.programs.linux.abi.structure import INT, LONG, UINT
+from sim.programs.abi.processes import RobustListHead
+from sim.programs.abi.structure import INT, LONG, UINT
 from sim.programs.linux.calls import ERESTARTNOINTR, ERESTARTSYS, Blocking, Errno, Int, Unsupported, system_call
 from sim.programs.linux.clocks import deadline_after, read_time
 from sim.programs.linux.tasks import Thread

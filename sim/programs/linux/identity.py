@@ -6,9 +6,9 @@ from errno import EACCES, EINVAL, EPERM, ESRCH
 from resource import RLIMIT_AS, RLIMIT_CPU, RLIMIT_DATA, RUSAGE_CHILDREN, RUSAGE_SELF, RUSAGE_THREAD
 from typing import Final
 
-from sim.programs.linux.abi.processes import Rlimit, Rusage, SchedAttr, Sysinfo, Utsname
-from sim.programs.linux.abi.structure import INT, UINT, ULONG
-from sim.programs.linux.abi.time import Timespec, Timeval, Tms
+from sim.programs.abi.processes import Rlimit, Rusage, SchedAttr, Sysinfo, Utsname
+from sim.programs.abi.structure import INT, UINT, ULONG
+from sim.programs.abi.time import Timespec, Timeval, Tms
 from sim.programs.linux.calls import Errno, Int, Unsupported, always, check_flags, register, system_call
 from sim.programs.linux.tasks import CLOCK_TICK, Process, Thread
 from sim.programs.linux.x86_64.abi import MACHINE

@@ -15,6 +15,7 @@ from types import GeneratorType
 from typing import Protocol
 from weakref import WeakKeyDictionary
 
+from sim.programs.abi.structure import ULONG
 from sim.programs.linux import (
     aio,
     file_control,
@@ -30,7 +31,6 @@ from sim.programs.linux import (
     splice,
     timers,
 )
-from sim.programs.linux.abi.structure import ULONG
 from sim.programs.linux.calls import HANDLERS, Errno, Stuck, Unsupported
 from sim.programs.linux.clocks import TICK, NodeClock
 from sim.programs.linux.credentials import ORDINARY

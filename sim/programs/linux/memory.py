@@ -6,8 +6,8 @@ from errno import EACCES, EEXIST, EFAULT, EINVAL, EIO, ENODEV, ENOENT, ENOMEM, E
 from mmap import MAP_ANONYMOUS, MAP_SHARED, PROT_EXEC, PROT_READ, PROT_WRITE
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.files import IpcPerm, ShmidDs
-from sim.programs.linux.abi.net import Ucred
+from sim.programs.abi.files import IpcPerm, ShmidDs
+from sim.programs.abi.net import Ucred
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, always, system_call
 from sim.programs.linux.descriptors import Zero
 from sim.programs.linux.fs.vfs import Regular

@@ -1,110 +1,51 @@
 """The actor that runs a Linux program. It connects a `LinuxKernel` with its node's clock, disk, sockets and trace."""
 
-import hashlib
 import os
 import re
-import shlex
 import signal
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from sim.programs import cpu_affinity
+from sim.programs.abi.signals import Siginfo
 from sim.programs.containers.options import signal_number
-from sim.programs.events import Executed, SystemCall, SystemCalls
+from sim.programs.events import Executed, SystemCall
 from sim.programs.health import AT_ONCE, excerpt
+from sim.programs.host import Unavailable
 from sim.programs.linux import signals
-from sim.programs.linux.abi.signals import Siginfo
 from sim.programs.linux.busy import BusyWatch
 from sim.programs.linux.calls import Errno, Stuck
 from sim.programs.linux.clocks import LEAD_MAX
-from sim.programs.linux.command import APP, Command, Installation, Probe, install
+from sim.programs.linux.command import APP, Command, Installation, install
 from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs import image
-from sim.programs.linux.fs.disk_fs import DiskFileSystem
-from sim.programs.linux.fs.generated import Link
-from sim.programs.linux.fs.host_fs import HostDirectory
-from sim.programs.linux.fs.layer_fs import LayeredFileSystem, Lower
+from sim.programs.linux.fs.layer_fs import Lower
 from sim.programs.linux.fs.root_fs import DATA, USER_NAME, build_root
-from sim.programs.linux.fs.vfs import Attributes, Directory, VNode, walk
+from sim.programs.linux.fs.vfs import Directory, walk
 from sim.programs.linux.kernel import LinuxKernel
-from sim.programs.linux.probes import Attempt, CommandAttempt, HttpAttempt
+from sim.programs.linux.linux_machine import LinuxMachine
+from sim.programs.linux.probes import CommandAttempt
+from sim.programs.linux.readiness import Readiness
 from sim.programs.linux.standard_files import Input
-from sim.programs.linux.x86_64.build import Unavailable
-from sim.programs.machine.addresses import Address, hostname, is_loopback
-from sim.programs.machine.file_system import FileSystem
+from sim.programs.linux.starting import SetupFailed, equip, first_disk
+from sim.programs.machine.addresses import hostname
 from sim.programs.machine.machine import Machine
-from sim.programs.promises.assertion_file import ASSERTION_ENVIRONMENT, ASSERTION_FILE
+from sim.programs.promises.assertion_file import ASSERTION_ENVIRONMENT
 from sim.programs.supervised import Supervised, decode_output
 from sim.world.crash_site import ModelCrash
 from sim.world.message import how_to_accept
-from sim.world.units import MS, SECOND, format_ns
-from sim.world.world import ProgramSetting, Setting, World
-
-if TYPE_CHECKING:
-    from sim.world.node import Node
+from sim.world.units import MS, format_ns
 
 _START_DELAY_MAX = 5 * MS
 """Nodes start a seeded moment apart. Some programs seed their election timeouts from the clock."""
-_SETUP_TIME_MAX = 600 * SECOND
-_SETUP_CLOCK_OFFSET = -24 * 3600 * SECOND  # what `setup` has made is a day old when a run begins
 _LAST_LINES = 3
 _NOT_EXECUTED = (126, 127)  # the statuses of a shell, `env` and the dynamic loader
 _STARTS_MAX = 3
 _NETWORK_FAULTS = {"link", "partition", "straggle"}
 _MUST_STAY = "a server must stay in the foreground; `job: true` or `supervisor: never` allows a program to end"
-_PROBE_POLL_INTERVAL, _PROBE_PAUSE_MIN, _PROBE_PAUSE_MAX = 10 * MS, 100 * MS, 2 * SECOND
-_PRINTED_URL_WAIT = 1 * SECOND
-"""A text in `ready` may be a URL that the program prints. It has this long to do so, before the URL is probed."""
-_OUTPUT_FOLDER = ASSERTION_FILE + ".d"
-_TRUST_VARIABLES = ("SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS")
 _BUSY_WORTH_TELLING = 100 * MS
-
-
-class _SetupFailed(Exception):
-    """Its arguments are the reason, and the lines that `setup` printed."""
-
-
-class LinuxMachine(Machine):
-    """What outlives the incarnations of a Linux program, besides its sockets."""
-
-    about_files = ("attributes", "imaged_disk", "lower")
-
-    def __init__(self, node: "Node") -> None:
-        super().__init__(node)
-        self.strict_network = True
-        self.attributes: dict[int, Attributes] = {}
-        self.imaged_disk: int | None = None
-        """The disk that has received its image, as counted by `Disk.replacements`."""
-        self.lower: Lower | None = None
-        self.executed: set[Executed] = set()
-        self.kernel: LinuxKernel | None = None
-        self.has_connected = False
-        self._call_count, self._digest = 0, b""
-        self.world.before_fingerprint.append(self._record_calls)
-
-    def attach(self, kernel: LinuxKernel) -> None:
-        """Add the calls of the previous incarnation to the digest, and begin those of the next."""
-        self._call_count, self._digest = self._calls_so_far()
-        self.kernel, kernel.clock.timeouts = kernel, self.timeouts
-
-    def _calls_so_far(self) -> tuple[int, bytes]:
-        if self.kernel is None:
-            return self._call_count, self._digest
-        digest = hashlib.sha256(self._digest + self.kernel.digest.digest()).digest()
-        return self._call_count + self.kernel.call_count, digest
-
-    def _record_calls(self) -> None:
-        count, digest = self._calls_so_far()
-        self.world.trace.cause = 0
-        self.world.record_event(self.node, SystemCalls(count, digest.hex()[:32]))
-
-    def connect(self, handle: int, source_host: str, peer: Address, reuse_address: bool) -> int:
-        self.has_connected = True
-        return super().connect(handle, source_host, peer, reuse_address)
 
 
 class LinuxNode(Supervised):
@@ -133,12 +74,9 @@ class LinuxNode(Supervised):
         self._command, self._folders, self._expand = command, folders, expand
         self.remedies = command.remedies
         self._kernel: LinuxKernel | None = None
-        self._has_listened = False
         self.lines_by_pid: deque[tuple[int, int, str]] = deque(maxlen=1_000)
-        self.awaited_sign = self.awaited_sign or _sign_of(command.ready)
-        self._attempt: Attempt | None = None
-        self._probe = command.ready if isinstance(command.ready, Probe) else Probe()
-        self._probe_failure = ""
+        self._readiness = Readiness(self, command.ready, expand=self._expand_here, start_command=self._start_probe)
+        self.awaited_sign = self.awaited_sign or self._readiness.awaited_sign
         self._extra_variables: dict[str, str] = {}
         self._test_sessions: set[int] = set()
         self._starts_after = command.starts_after
@@ -164,7 +102,8 @@ class LinuxNode(Supervised):
             self._launched_unix_ns = self.unix_time()
             stream = self.random.child(self._stream_name)
             kernel = LinuxKernel(self, machine, hostname(self.name), stream, cpus=command.cpus, strace=command.strace)
-            self._equip(kernel)
+            self._extra_variables = equip(kernel, machine, command, self._installation)
+            self._readiness.kernel = kernel
             self._kernel, self._watch = kernel, BusyWatch(kernel, node._world.setting.programs.busy_ns_max)
             machine.attach(kernel)
             self._follow_clock(kernel, self.clock.elapsed() + stream.below(_START_DELAY_MAX))
@@ -174,7 +113,7 @@ class LinuxNode(Supervised):
             path, name = self._locate(command.arguments[0])
             arguments = [name, *self._expanded(command.arguments[1:])]
             kernel.start(self._data, path, arguments, self._environment(), self._standard_files(kernel))
-        except _SetupFailed as error:
+        except SetupFailed as error:
             raise self._abort_error(*error.args) from None
         except Unavailable as error:
             raise self._abort_error(str(error)) from None
@@ -182,36 +121,11 @@ class LinuxNode(Supervised):
             raise self._abort_error(f"cannot execute it: {os.strerror(error.code)}; {self.advice_on_exec}") from None
         assert kernel.first is not None
         cpu_affinity.pin(kernel.first.real.pid)
-        if self._probe.http or self._probe.command:
-            self._begin_probing(self._probe.interval_ns or _PROBE_PAUSE_MIN)
+        self._readiness.on_launched(self._launched_at)
         self._wake()
 
     def _install(self) -> Installation:
         return install(self._command, self._folders)
-
-    def _equip(self, kernel: LinuxKernel) -> None:
-        """Give a new kernel its disk, and the files that the scenario's tests and stubs need."""
-        world, machine = self._node._world, self.machine
-        files = FileSystem(self._node, "ext4", strict_names=self._command.strict_names)
-        if machine.lower is None:
-            kernel.disk = DiskFileSystem(kernel, files, machine.attributes)
-        else:
-            kernel.disk = LayeredFileSystem(kernel, files, machine.attributes, machine.lower)
-        if (container := self._installation.image) is not None:
-            kernel.is_container = True
-            world.host_files[f"the image {self._command.container}"] = str(container.file)
-        kernel.real_files.used = world.host_files
-        if world.setting.programs.has_tests:  # for programs without an SDK, such as shell scripts
-            kernel.extra_files[_OUTPUT_FOLDER] = {"sdk.jsonl": Link(ASSERTION_FILE)}
-            self._extra_variables["ANTITHESIS_OUTPUT_DIR"] = _OUTPUT_FOLDER
-        if stubs := world.setting.programs.https:
-            from sim.programs.containers import certificates  # it needs a library
-
-            kernel.real_files.substitute = certificates.with_authority
-            for variable, text in certificates.files_for(stubs.get(self._node.system, ())).items():
-                path = self._extra_variables[variable] = f"/dev/{variable.lower()}.pem"
-                kernel.extra_files[path] = text.decode()
-            self._extra_variables |= dict.fromkeys(_TRUST_VARIABLES, self._extra_variables["SEEDSTORM_AUTHORITY"])
 
     def _mount(self, kernel: LinuxKernel, *, is_new_disk: bool) -> Directory:
         """Give the kernel its root, and return the working directory."""
@@ -233,8 +147,11 @@ class LinuxNode(Supervised):
         text.write(self._expand(self._command.stdin, self.machine).encode())
         return text.open(kernel, ends=True), console, console
 
+    def _expand_here(self, text: str) -> str:
+        return self._expand(text, self.machine)
+
     def _expanded(self, texts: Iterable[str]) -> list[str]:
-        return [self._expand(text, self.machine) for text in texts]
+        return list(map(self._expand_here, texts))
 
     def _usual_environment(self) -> dict[str, str]:
         return {"HOME": DATA, "HOSTNAME": hostname(self.name), "LANG": "C.UTF-8", "TZ": "UTC", "USER": USER_NAME}
@@ -250,30 +167,14 @@ class LinuxNode(Supervised):
         }
 
     def _image(self) -> image.Image:
-        command, installation = self._command, self._installation
-        files = image.from_folder(Path(installation.folder, command.image)) if command.image else {}
-        files |= {} if command.container else image.of_volumes(command.volumes, installation.mounts)
-        if command.setup:
-            environment = dict(zip(command.environment, self._expanded(command.environment.values()), strict=True))
-            arguments = [command.setup[0], *self._expanded(command.setup[1:])]
-            setup = Command(
-                arguments,
-                environment,
-                image=command.image,
-                mounts=command.mounts,
-                supervisor="never",
-                helpers=sorted(set(command.programs)),
-                volumes=command.volumes,
-                tmpfs=command.tmpfs,
-                container=command.container,
-            )
-            folders = [installation.folder, *(self._folders if command.container else ())]
-            programs = install(setup, folders).programs, installation.image and installation.image.id
-            setting = self._node._world.setting.programs
-            key = (setup, programs, setting, hashlib.sha256(repr(files).encode()).hexdigest())
-            files = image.cached(key, installation.folder, partial(_run_setup, setup, folders, setting))
-        texts = zip(self._expanded(command.files), self._expanded(command.files.values()), strict=True)
-        return image.with_texts(files, dict(texts), command.volumes)
+        return first_disk(
+            self._command,
+            self._installation,
+            folders=self._folders,
+            expand=self._expand_here,
+            setting=self._node._world.setting.programs,
+            make_node=lambda setup, folders: LinuxNode(setup, folders, lambda text, _: text),
+        )
 
     # Running.
 
@@ -285,9 +186,7 @@ class LinuxNode(Supervised):
             return
         if name == "signal":
             self._pending_events.append(event)  # a paused node acts on it when it resumes
-        elif isinstance(self._attempt, HttpAttempt) and handle == self._attempt.handle:
-            self._attempt.on_event(name, *arguments)
-        elif handle in kernel.inet_sockets:
+        elif not self._readiness.takes_event(handle, name, arguments) and handle in kernel.inet_sockets:
             getattr(kernel.inet_sockets[handle], "on_" + name)(*arguments)
         if (kernel.runnable or self._pending_events) and not self._running:
             world = self._node._world
@@ -298,11 +197,8 @@ class LinuxNode(Supervised):
         kernel = self._kernel
         if kernel is None:
             return []
-        running = [
-            one for one in kernel.processes.values() if one.status is None and one.session not in self._test_sessions
-        ]
-        if isinstance(self._attempt, CommandAttempt):
-            running = [process for process in running if process.session != self._attempt.process.pid]
+        spared = {*self._test_sessions, self._readiness.probe_session}
+        running = [one for one in kernel.processes.values() if one.status is None and one.session not in spared]
         if which == "main":
             running = [process for process in running if process is kernel.first]
         elif which == "worker":
@@ -352,7 +248,7 @@ class LinuxNode(Supervised):
 
     def kill(self) -> None:
         kernel, self._kernel = self._kernel, None
-        self.clock.on_change = None
+        self.clock.on_change = self._readiness.kernel = None
         if kernel is not None:
             kernel.halt()
 
@@ -373,7 +269,7 @@ class LinuxNode(Supervised):
         self._after_exit(code, f"{how}: {self._last_lines[-1]}" if self._last_lines else how)
 
     def _is_early(self) -> bool:
-        return self.clock.elapsed() - self._launched_at < AT_ONCE and not self._has_listened
+        return self.clock.elapsed() - self._launched_at < AT_ONCE and not self._readiness.has_listened
 
     def _why_it_cannot_run(self, code: int) -> str:
         """Return advice if this exit shows a mistake in the scenario or the installation, and otherwise ""."""
@@ -420,49 +316,18 @@ class LinuxNode(Supervised):
 
     # Readiness.
 
-    def _begin_probing(self, delay: int) -> None:
-        self._probe_timer = self.timer(self.probe_readiness)
-        self._probe_timer.reset(delay)
-
-    def probe_readiness(self) -> None:
-        """Look at the current attempt, or begin the next. The pauses between them grow with the wait."""
-        kernel, attempt, now = self._kernel, self._attempt, self.clock.elapsed()
-        if kernel is None:
-            return
-        if attempt is None:
-            if self.ready_ns is None:
-                self._attempt, self._attempt_began = self._new_attempt(kernel), now
-                self._probe_timer.reset(_PROBE_POLL_INTERVAL)
-                self._wake()
-            return
-        attempt.poll()
-        if attempt.outcome is None and now - self._attempt_began < self._probe.timeout_ns:
-            self._probe_timer.reset(_PROBE_POLL_INTERVAL)
-            return
-        self._attempt = None
-        attempt.close()
-        if attempt.outcome == "":
-            self._become_ready()
-        else:
-            self._probe_failure = attempt.outcome or f"no answer within {format_ns(self._probe.timeout_ns)}"
-            growing = min(_PROBE_PAUSE_MIN + (now - self._launched_at) // 4, _PROBE_PAUSE_MAX)
-            self._probe_timer.reset(self._probe.interval_ns or growing)
-        self._wake()
-
-    def _new_attempt(self, kernel: LinuxKernel) -> Attempt:
-        ready = self._command.ready
-        if not self._command.probe:
-            (url,) = self._expanded([ready.http if isinstance(ready, Probe) else str(ready)])
-            return HttpAttempt(kernel, url)
-        program, *arguments = self._command.probe
+    def _start_probe(self, arguments: Sequence[str]) -> CommandAttempt:
+        assert self._kernel is not None
         try:
-            path, name = self._locate(program)
-            return CommandAttempt(kernel, self._data, path, [name, *self._expanded(arguments)], self._environment())
+            path, name = self._locate(arguments[0])
+            words = [name, *self._expanded(arguments[1:])]
+            return CommandAttempt(self._kernel, self._data, path, words, self._environment())
         except Errno as error:
             raise self._abort_error(f"cannot execute its `ready` command: {os.strerror(error.code)}") from None
 
     def activity(self) -> str:
-        parts = [f"its last probe failed: {self._probe_failure}"] if self._probe_failure else []
+        failure = self._readiness.last_failure
+        parts = [f"its last probe failed: {failure}"] if failure else []
         since = None if self._kernel is None else self._watch.busy_since_ns
         if since is not None and (busy_ns := self.clock.elapsed() - since) >= _BUSY_WORTH_TELLING:
             parts.append(f"it has been busy for {format_ns(busy_ns // MS * MS)}, mostly in {self._watch.busiest()}")
@@ -502,30 +367,18 @@ class LinuxNode(Supervised):
         printed = self._node._world.printed
         count = len(printed)
         self._print(data)
-        ready, leader = self._command.ready, self._command.leader
+        leader = self._command.leader
         lines = [line for _, _, line in printed[count:]]
         self.lines_by_pid.extend((self._node._world.now, self.latest_pid(), line) for line in lines)
         for line in filter(None, map(str.strip, lines)):
             self._last_lines.append(line)
             if leader is not None and any(re.search(pattern, line) for pattern in leader):
                 self.leader_since = self._node._world.now if re.search(leader[0], line) else None
-        if self.ready_ns is None and isinstance(ready, str):
-            lines.append(decode_output(self._partial_line))
-            if any(ready in line for line in lines):
-                self._become_ready()
+        if self.ready_ns is None:
+            self._readiness.on_lines([*lines, decode_output(self._partial_line)])
 
     def on_listen(self, port: int) -> None:
-        ready = self._command.ready
-        if port == ready or (self._probe.after == "listen" and self._listens_to_others(port)):
-            self._become_ready()
-        elif isinstance(ready, str) and _is_url(ready) and not self._has_listened:
-            self._begin_probing(_PRINTED_URL_WAIT)
-        self._has_listened = True
-
-    def _listens_to_others(self, port: int) -> bool:
-        """An entrypoint may first run its server on the loopback address, to initialise it."""
-        assert self._kernel is not None
-        return any(one.local[1] == port and not is_loopback(one.local[0]) for one in self._kernel.inet_sockets.values())
+        self._readiness.on_listen(port)
 
     def on_execute(self, path: str, sha256: str) -> None:
         event, notes = Executed(path, sha256), self._node._world.notes
@@ -549,53 +402,3 @@ class LinuxNode(Supervised):
     def on_call(self, line: str) -> None:
         self.emit(SystemCall(line), at_once=True)
         self._node._world.printed.append((self._node._world.now, self.name, f"[{line}]"))
-
-
-def _sign_of(ready: int | str | Probe | None) -> str:
-    if isinstance(ready, Probe) and ready.after:
-        return "listened on a port" * (ready.after == "listen")
-    if isinstance(ready, Probe):
-        return f"answered {ready.http}" if ready.http else f"passed `{shlex.join(ready.command)}`"
-    if isinstance(ready, str):
-        return f"answered or printed {ready}" if _is_url(ready) else f"printed {ready!r}"
-    return "" if ready is None else f"listened on port {ready}"
-
-
-def _is_url(text: str) -> bool:
-    return re.fullmatch(r"http://[\w.{}-]+(:\d{1,4}|:[1-5]\d{4})?(/\S*)?", text) is not None
-
-
-def _run_setup(command: Command, folders: Sequence[str], setting: ProgramSetting) -> tuple[image.Image, Iterable[str]]:
-    """Run a command in a simulation of its own. Returns the disk that it leaves, and the host's paths that it read."""
-    world, actor = World(0, Setting(programs=setting)), LinuxNode(command, folders, lambda text, _: text)
-    node = world.add("setup", lambda: actor)
-    node.clock.jump(_SETUP_CLOCK_OFFSET)
-    world.boot()
-    try:
-        while actor.exit_code is None and world.now < _SETUP_TIME_MAX:
-            world.run_until(world.now + SECOND)
-    finally:
-        world.close()
-    if actor.exit_code is None:
-        reason = "; ".join(filter(None, (f"runs for over {format_ns(world.now)}", actor.activity())))
-        raise _SetupFailed(f"`setup` {reason}{actor.describe_refusals()}", actor.output())
-    if actor.exit_code or actor.describe_refusals():
-        raise _SetupFailed(f"`setup` ends with {actor.describe_end()}", actor.output())
-    kernel = actor.machine.kernel
-    assert kernel is not None
-    paths = [*kernel.real_files.paths_read]
-    for path in (APP, *(os.path.abspath(os.path.join(folders[0], one)) for one in command.mounts)):
-        top: VNode | None = kernel.root
-        for name in path.split("/")[1:]:
-            top = top.lookup(name) if isinstance(top, Directory) else None
-        if isinstance(top, HostDirectory) and (top.children or path != APP):
-            paths += _folders_seen(top)
-    return image.from_disk(node.disk, actor.machine.attributes), paths
-
-
-def _folders_seen(directory: HostDirectory) -> Iterator[str]:
-    """Yield the folders that a program may have listed, or searched for a file that is not there yet."""
-    yield directory.real
-    for child in directory.children.values():
-        if isinstance(child, HostDirectory):
-            yield from _folders_seen(child)

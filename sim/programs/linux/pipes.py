@@ -8,8 +8,8 @@ from select import PIPE_BUF, POLLERR, POLLHUP, POLLIN, POLLOUT
 from signal import SIGPIPE
 from typing import TYPE_CHECKING
 
+from sim.programs.abi.structure import INT
 from sim.programs.linux import signals
-from sim.programs.linux.abi.structure import INT
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.descriptors import ALL_EVENTS, File
 from sim.programs.linux.fs.vfs import Attributes, VNode

@@ -19,9 +19,9 @@ from select import (
 )
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.descriptors import EpollEvent, Pollfd
-from sim.programs.linux.abi.structure import LONG
-from sim.programs.linux.abi.time import Timespec, Timeval
+from sim.programs.abi.descriptors import EpollEvent, Pollfd
+from sim.programs.abi.structure import LONG
+from sim.programs.abi.time import Timespec, Timeval
 from sim.programs.linux.calls import Blocking, Errno, Int, check_flags, system_call
 from sim.programs.linux.clocks import deadline_after, to_ns
 from sim.programs.linux.descriptors import File

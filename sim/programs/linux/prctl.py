@@ -4,8 +4,8 @@ from collections.abc import Callable
 from errno import EINVAL, ENODEV, EPERM
 from typing import Final, NamedTuple
 
+from sim.programs.abi.structure import INT, LONG
 from sim.programs.linux import credentials
-from sim.programs.linux.abi.structure import INT, LONG
 from sim.programs.linux.calls import Errno, Int, Unsupported, system_call
 from sim.programs.linux.clocks import TIMER_SLACK
 from sim.programs.linux.signals import SIGNAL_MAX

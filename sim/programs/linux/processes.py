@@ -10,10 +10,10 @@ from resource import RLIMIT_NPROC
 from signal import SIGCHLD, SIGCONT, SIGSEGV
 from typing import Final
 
+from sim.programs.abi.elf import ELF_MAGIC
+from sim.programs.abi.signals import Siginfo
+from sim.programs.abi.structure import INT, LONG
 from sim.programs.linux import futex, identity, semaphores, signals
-from sim.programs.linux.abi.elf import ELF_MAGIC
-from sim.programs.linux.abi.signals import Siginfo
-from sim.programs.linux.abi.structure import INT, LONG
 from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.fs import vfs
 from sim.programs.linux.fs.host_fs import host_node

@@ -3,8 +3,8 @@
 from dataclasses import dataclass, field
 from errno import E2BIG, EAGAIN, EEXIST, EFBIG, EIDRM, EINTR, EINVAL, ENOENT, ENOSPC, ERANGE
 
-from sim.programs.linux.abi.processes import Sembuf
-from sim.programs.linux.abi.structure import USHORT
+from sim.programs.abi.processes import Sembuf
+from sim.programs.abi.structure import USHORT
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, system_call
 from sim.programs.linux.clocks import deadline_after, read_time
 from sim.programs.linux.tasks import Process, Thread

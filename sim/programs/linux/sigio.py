@@ -7,10 +7,10 @@ from functools import partial
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, POLLRDNORM, POLLWRBAND, POLLWRNORM
 from signal import SIGIO, SIGURG
 
+from sim.programs.abi.descriptors import FOwnerEx
+from sim.programs.abi.signals import SI_KERNEL, Siginfo
+from sim.programs.abi.structure import INT, UINT
 from sim.programs.linux import signals
-from sim.programs.linux.abi.descriptors import FOwnerEx
-from sim.programs.linux.abi.signals import SI_KERNEL, Siginfo
-from sim.programs.linux.abi.structure import INT, UINT
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.descriptors import File
 from sim.programs.linux.tasks import Process, Thread

@@ -7,9 +7,9 @@ from select import POLLIN
 from signal import SIGCHLD, SIGCONT, SIGKILL, SIGSEGV, SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU, SIGURG, SIGWINCH
 from typing import Final
 
+from sim.programs.abi.signals import SI_TIMER, SI_TKILL, SI_USER, Siginfo, SignalfdSiginfo
+from sim.programs.abi.structure import ULONG
 from sim.programs.linux import clocks, processes
-from sim.programs.linux.abi.signals import SI_TIMER, SI_TKILL, SI_USER, Siginfo, SignalfdSiginfo
-from sim.programs.linux.abi.structure import ULONG
 from sim.programs.linux.calls import ERESTARTNOINTR, ERESTARTSYS, Blocking, Errno, Int, check_flags, system_call
 from sim.programs.linux.descriptors import File
 from sim.programs.linux.tasks import INIT, Process, Thread, numbers_of, wake_all

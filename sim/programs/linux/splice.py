@@ -5,7 +5,7 @@ from _socket import AF_UNIX, MSG_DONTWAIT, SOCK_STREAM
 from errno import EAGAIN, EBADF, EINVAL, ESPIPE
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT
 
-from sim.programs.linux.abi.structure import LONG
+from sim.programs.abi.structure import LONG
 from sim.programs.linux.calls import Blocking, Errno, Int, check_flags, system_call
 from sim.programs.linux.descriptors import File, Null, for_reading, for_writing, gather, read_iovec, scatter, total_size
 from sim.programs.linux.fs.files import RegularFile

@@ -7,9 +7,9 @@ from errno import EBADF, EINTR, EMFILE, ENAMETOOLONG
 from resource import RLIMIT_CORE, RLIMIT_NOFILE, RLIMIT_STACK
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sim.programs.linux.abi.net import Ucred
-from sim.programs.linux.abi.signals import Siginfo
-from sim.programs.linux.abi.structure import Loadable, Structure
+from sim.programs.abi.net import Ucred
+from sim.programs.abi.signals import Siginfo
+from sim.programs.abi.structure import Loadable, Structure
 from sim.programs.linux.calls import Blocking, Errno, T
 from sim.programs.linux.credentials import Credentials
 from sim.programs.linux.x86_64.abi import Sigaction

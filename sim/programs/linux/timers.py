@@ -9,10 +9,10 @@ from select import POLLIN
 from signal import ITIMER_PROF, ITIMER_REAL, ITIMER_VIRTUAL, SIGALRM, SIGPROF, SIGVTALRM
 from typing import TYPE_CHECKING
 
+from sim.programs.abi.signals import SI_KERNEL, SI_TIMER, Siginfo
+from sim.programs.abi.structure import INT, ULONG
+from sim.programs.abi.time import Itimerspec, Itimerval, Sigevent, Timespec, Timeval
 from sim.programs.linux import signals
-from sim.programs.linux.abi.signals import SI_KERNEL, SI_TIMER, Siginfo
-from sim.programs.linux.abi.structure import INT, ULONG
-from sim.programs.linux.abi.time import Itimerspec, Itimerval, Sigevent, Timespec, Timeval
 from sim.programs.linux.calls import Errno, Int, check_flags, system_call
 from sim.programs.linux.clocks import TIMER_ABSTIME, Alarm, Timeline, timeline_of, to_ns
 from sim.programs.linux.descriptors import File

@@ -38,9 +38,9 @@ from errno import (
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, POLLRDHUP
 from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
 
-from sim.programs.linux.abi.net import In6Pktinfo, InPktinfo, Linger, SockaddrIn, SockaddrIn6, SockExtendedErr, TcpInfo
-from sim.programs.linux.abi.structure import INT
-from sim.programs.linux.abi.time import Timespec, Timeval
+from sim.programs.abi.net import In6Pktinfo, InPktinfo, Linger, SockaddrIn, SockaddrIn6, SockExtendedErr, TcpInfo
+from sim.programs.abi.structure import INT
+from sim.programs.abi.time import Timespec, Timeval
 from sim.programs.machine.addresses import (
     ANY_ADDRESS,
     ANY_IPV6_ADDRESS,

@@ -22,12 +22,12 @@ from sim.programs.machine.addresses import (
     is_in_subnet,
     is_loopback,
 )
+from sim.programs.machine.metadata import Metadata
 from sim.programs.machine.packets import Datagram, Rst, Segment, Syn, Unreachable, from_payload, to_payload
 from sim.programs.machine.ports import Binding, Ports
 from sim.programs.machine.sockets import Statistics
 from sim.programs.machine.tcp import Connection, ConnectionKey
 from sim.programs.machine.wire import Wire
-from sim.programs.python.storage import Metadata
 from sim.world.message import Message
 from sim.world.units import SECOND
 

@@ -10,9 +10,9 @@ from errno import EACCES, EADDRNOTAVAIL, EDOM, EINVAL, ENOENT, ENOPROTOOPT, EOPN
 from functools import partial
 from typing import Final, NamedTuple
 
-from sim.programs.linux.abi.net import Linger
-from sim.programs.linux.abi.structure import INT
-from sim.programs.linux.abi.time import Timeval
+from sim.programs.abi.net import Linger
+from sim.programs.abi.structure import INT
+from sim.programs.abi.time import Timeval
 from sim.programs.machine.support import ABSENT, ACCEPTED, REFUSED, SIMULATED, Support
 
 SOL_NETLINK: Final = 270

@@ -9,9 +9,9 @@ from collections.abc import Callable, Mapping
 from errno import ENOPROTOOPT, EOPNOTSUPP
 from typing import ClassVar, Final, NamedTuple
 
-from sim.programs.linux.abi.net import Ucred
-from sim.programs.linux.abi.structure import INT
-from sim.programs.linux.abi.time import Timeval
+from sim.programs.abi.net import Ucred
+from sim.programs.abi.structure import INT
+from sim.programs.abi.time import Timeval
 from sim.programs.machine.options import DEFAULTS, OPTIONS, Option, Rejected, Value
 from sim.programs.machine.support import REFUSED
 

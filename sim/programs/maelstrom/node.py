@@ -16,7 +16,8 @@ import msgspec
 from sim.programs.linux.command import Command
 from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.kernel import LinuxKernel
-from sim.programs.linux.node import LinuxMachine, LinuxNode
+from sim.programs.linux.linux_machine import LinuxMachine
+from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.standard_files import Input, Output
 from sim.programs.maelstrom import BrokeProtocol, Cluster, Initialized, protocol_id
 from sim.programs.maelstrom.json_messages import DEPTH_MAX, Body, JsonMessage, answers, is_reply, json_message

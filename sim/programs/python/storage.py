@@ -3,11 +3,12 @@
 import errno
 import stat
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from sim.programs.machine.durability import ErrorCursor
 from sim.programs.machine.file_system import FileSystem, errno_of
+from sim.programs.machine.metadata import Metadata, Status
 from sim.world.disk import DiskError
 from sim.world.disk.calls import FileCall
 
@@ -28,25 +29,6 @@ def _prefix(directory: str) -> str:
 
 def _parent(name: str) -> str:
     return name.rpartition("/")[0] or ("/" if name.startswith("/") else "")
-
-
-@dataclass(slots=True)
-class Status:
-    """What `stat` reports of a file besides its size."""
-
-    mode: int
-    atime_ns: int = 0
-    mtime_ns: int = 0
-
-
-@dataclass
-class Metadata:
-    """What a machine knows of its files, and the simulated disk does not store. No crash loses it."""
-
-    statuses: dict[int | str, Status] = field(default_factory=dict)
-    """By inode number, or by name for a directory that the program did not create."""
-    copied_up: dict[str, int] = field(default_factory=dict)
-    """The names at which the disk hides the host's file -> how often the disk had been replaced by then."""
 
 
 @dataclass(slots=True)

@@ -11,7 +11,7 @@ from sim.execution.identity import current_code_version
 from sim.explore.workers.worker import WorkerTask, run_task
 from sim.output import status
 from sim.programs.containers.compose import compose_command
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.scenario.errors import ScenarioErrors
 from tests.programs.containers.building import base, lines, require, scenario, write_layout
 

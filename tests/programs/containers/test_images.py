@@ -17,7 +17,8 @@ from sim.explore.workers.worker import WorkerTask, run_task
 from sim.programs.containers import layers
 from sim.programs.containers.pins import PINS
 from sim.programs.containers.references import find_image
-from sim.programs.linux.x86_64.build import Unavailable, built_parts
+from sim.programs.host import Unavailable
+from sim.programs.linux.x86_64.build import built_parts
 from tests.programs.containers.building import (
     base,
     digest,

@@ -10,9 +10,10 @@ from typing import Annotated
 
 import pytest
 
-from sim.programs.linux import abi, x86_64
-from sim.programs.linux.abi.structure import I16, I32, I64, Structure
-from sim.programs.linux.abi.time import Itimerspec, Timespec
+from sim.programs import abi
+from sim.programs.abi.structure import I16, I32, I64, Structure
+from sim.programs.abi.time import Itimerspec, Timespec
+from sim.programs.linux import x86_64
 
 needs_headers = pytest.mark.skipif(
     (sys.platform, platform.machine()) != ("linux", "x86_64") or not shutil.which("cc"),

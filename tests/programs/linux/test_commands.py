@@ -61,7 +61,7 @@ def test_setup_runs_once_and_again_when_a_file_that_it_read_changes(
     (tmp_path / "in").write_text("first\n")
     assert made() == ["first"]
     with monkeypatch.context() as patch:
-        patch.setattr("sim.programs.linux.node._run_setup", lambda *_: pytest.fail("the image was not cached"))
+        patch.setattr("sim.programs.linux.starting._run_setup", lambda *_: pytest.fail("the image was not cached"))
         assert made() == ["first"]
     (tmp_path / "in").write_text("second\n")
     assert made() == ["second"]

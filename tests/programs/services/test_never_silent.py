@@ -12,7 +12,7 @@ import pytest
 
 from sim.cli import main
 from sim.programs.health import excerpt
-from sim.programs.linux.x86_64.build import Unavailable
+from sim.programs.host import Unavailable
 from sim.world.crash_site import ModelCrash
 from tests.programs.linux.running import compile_c, needs_linux
 from tests.programs.services.running import system

@@ -15,7 +15,7 @@ from importlib.util import MAGIC_NUMBER
 from posix import stat  # during a run, the functions of `os` are wrapped by the guard
 from typing import Final
 
-from sim.programs.linux.x86_64.build import cache_folder
+from sim.programs.host import cache_folder
 
 SUFFIX: Final = f".{sys.implementation.cache_tag}.pyc"
 

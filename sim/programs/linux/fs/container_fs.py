@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.programs.containers.options import Bind
+from sim.programs.host import Unavailable
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.command import CHANGED_BY_RUNS
 from sim.programs.linux.credentials import CONTAINER_CAPABILITIES, Credentials
@@ -17,7 +18,6 @@ from sim.programs.linux.fs.memory_fs import MemoryDirectory, MemoryFile
 from sim.programs.linux.fs.proc_fs import proc_tree, sys_tree
 from sim.programs.linux.fs.root_fs import attach, dev_trees, network_texts
 from sim.programs.linux.fs.vfs import ROOT, Attributes, Directory, Entry, VNode, walk
-from sim.programs.linux.x86_64.build import Unavailable
 
 if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel

@@ -20,8 +20,8 @@ from errno import (
 from functools import partial
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.files import Dirent, Statfs
-from sim.programs.linux.abi.time import Timespec, Timeval
+from sim.programs.abi.files import Dirent, Statfs
+from sim.programs.abi.time import Timespec, Timeval
 from sim.programs.linux.calls import Errno, Int, Unsupported, check_flags, register, system_call
 from sim.programs.linux.credentials import CAP_CHOWN, CAP_FSETID, CAP_SYS_CHROOT
 from sim.programs.linux.fs import inotify, vfs

@@ -16,9 +16,9 @@ from posix import fstat, ftruncate, pread, pwrite  # during a run, the functions
 from signal import SIGBUS
 from typing import TYPE_CHECKING, Final
 
+from sim.programs.abi.files import Stat
+from sim.programs.abi.signals import Siginfo
 from sim.programs.linux import signals
-from sim.programs.linux.abi.files import Stat
-from sim.programs.linux.abi.signals import Siginfo
 from sim.programs.linux.calls import Blocking, Errno, Unsupported
 from sim.programs.linux.credentials import Credentials
 from sim.programs.linux.fs.vfs import Attributes, Directory, Entry, Regular, VNode

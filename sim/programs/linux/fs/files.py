@@ -7,8 +7,8 @@ from resource import RLIMIT_FSIZE
 from signal import SIGXFSZ
 from typing import TYPE_CHECKING
 
+from sim.programs.abi.structure import LONG
 from sim.programs.linux import pipes, signals
-from sim.programs.linux.abi.structure import LONG
 from sim.programs.linux.calls import Blocking, Errno, Int, check_flags, register, system_call
 from sim.programs.linux.descriptors import (
     PIECE_BYTES,

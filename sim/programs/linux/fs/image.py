@@ -15,9 +15,9 @@ from functools import cache, lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
+from sim.programs.host import Unavailable, cache_folder
 from sim.programs.linux.command import CHANGED_BY_RUNS, Mount, name_on_disk
 from sim.programs.linux.fs.vfs import Attributes
-from sim.programs.linux.x86_64.build import Unavailable, cache_folder
 from sim.world.disk import Disk
 
 _INPUTS = "SEEDSTORM.inputs"

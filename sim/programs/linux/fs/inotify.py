@@ -8,7 +8,7 @@ from itertools import count
 from select import POLLIN
 from typing import TYPE_CHECKING, Final
 
-from sim.programs.linux.abi.files import InotifyEvent
+from sim.programs.abi.files import InotifyEvent
 from sim.programs.linux.calls import Errno, Int, check_flags, system_call
 from sim.programs.linux.descriptors import File
 from sim.programs.linux.fs import vfs

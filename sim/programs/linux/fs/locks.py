@@ -5,7 +5,7 @@ import os
 from errno import EAGAIN, EBADF, EDEADLK, EINVAL
 from typing import Final
 
-from sim.programs.linux.abi.files import Flock
+from sim.programs.abi.files import Flock
 from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, system_call
 from sim.programs.linux.tasks import Process, Thread
 from sim.programs.machine.locks import END, WHOLE_FILE, Lock, check_record_kind, flock_kind, record_range

@@ -13,8 +13,8 @@ from errno import EACCES, EINVAL
 from functools import partial
 from typing import TYPE_CHECKING
 
+from sim.programs.abi.structure import UINT
 from sim.programs.linux import aio, identity
-from sim.programs.linux.abi.structure import UINT
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.credentials import CAPABILITY_MAX
 from sim.programs.linux.fs.generated import GeneratedFile, Link, Tree

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from sim.programs.host import Unavailable
 from sim.programs.linux.command import APP, Mount
 from sim.programs.linux.credentials import USER
 from sim.programs.linux.descriptors import File, Full, Null, Random, Zero
@@ -17,7 +18,6 @@ from sim.programs.linux.fs.layer_fs import LayerDirectory, LayeredFileSystem
 from sim.programs.linux.fs.memory_fs import MemoryDirectory
 from sim.programs.linux.fs.proc_fs import mounts_text, proc_tree, sys_tree
 from sim.programs.linux.fs.vfs import ROOT, Attributes, Directory, VNode
-from sim.programs.linux.x86_64.build import Unavailable
 from sim.programs.machine.addresses import IPV6_LOOPBACK, LOOKUP_ATTEMPTS, LOOKUP_TIMEOUT_S, LOOPBACK, NAME_SERVER
 from sim.programs.promises.assertion_file import ASSERTION_FILE
 

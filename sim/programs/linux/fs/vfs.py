@@ -10,8 +10,8 @@ from errno import EACCES, EISDIR, ELOOP, ENAMETOOLONG, ENODEV, ENOENT, ENOTDIR, 
 from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sim.programs.linux.abi.files import Stat
-from sim.programs.linux.abi.time import Timespec
+from sim.programs.abi.files import Stat
+from sim.programs.abi.time import Timespec
 from sim.programs.linux.calls import Blocking, Errno
 from sim.programs.linux.credentials import CAP_DAC_OVERRIDE, CAP_FOWNER, Credentials
 from sim.programs.linux.tasks import Thread, WaitQueue, wake_all

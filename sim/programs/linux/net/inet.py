@@ -6,7 +6,7 @@ from errno import EAFNOSUPPORT, EALREADY, EINPROGRESS, EINVAL, EOPNOTSUPP
 from socket import AF_INET, AF_INET6, AF_UNSPEC, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET
 from typing import TYPE_CHECKING, Self
 
-from sim.programs.linux.abi.net import In6Pktinfo, InPktinfo, SockaddrIn, SockaddrIn6
+from sim.programs.abi.net import In6Pktinfo, InPktinfo, SockaddrIn, SockaddrIn6
 from sim.programs.linux.calls import Blocking, Errno, Unsupported
 from sim.programs.linux.net.socket_base import Socket, SocketMessage, family_of, unpack_whole
 from sim.programs.linux.tasks import Thread

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from errno import ENODEV, EOPNOTSUPP
 from typing import TYPE_CHECKING, NamedTuple
 
-from sim.programs.linux.abi.net import EthtoolValue, Ifconf, Ifreq, Sockaddr, SockaddrIn
-from sim.programs.linux.abi.structure import INT, LONG
+from sim.programs.abi.net import EthtoolValue, Ifconf, Ifreq, Sockaddr, SockaddrIn
+from sim.programs.abi.structure import INT, LONG
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.tasks import Thread
 from sim.programs.machine.addresses import ETHERNET_MTU, LOOPBACK, LOOPBACK_MTU

@@ -8,8 +8,8 @@ from select import POLLIN, POLLOUT
 from socket import AF_INET, AF_INET6, AF_NETLINK, AF_UNSPEC, SOL_SOCKET
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.net import Ifaddrmsg, Ifinfomsg, Nlmsghdr, Rtattr, Rtmsg, SockaddrNl
-from sim.programs.linux.abi.structure import UINT, Structure
+from sim.programs.abi.net import Ifaddrmsg, Ifinfomsg, Nlmsghdr, Rtattr, Rtmsg, SockaddrNl
+from sim.programs.abi.structure import UINT, Structure
 from sim.programs.linux.calls import Blocking, Errno, Unsupported
 from sim.programs.linux.net.interfaces import interfaces
 from sim.programs.linux.net.socket_base import Socket, SocketMessage

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from errno import EAGAIN, EINTR, EINVAL, ENOTCONN, EOPNOTSUPP, EPIPE
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.net import Ucred
-from sim.programs.linux.abi.structure import USHORT, Loadable
+from sim.programs.abi.net import Ucred
+from sim.programs.abi.structure import USHORT, Loadable
 from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, T, Unsupported
 from sim.programs.linux.descriptors import PIECE_BYTES, Buffers, File, scatter, total_size
 from sim.programs.linux.pipes import broken_pipe

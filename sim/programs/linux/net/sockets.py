@@ -18,9 +18,9 @@ from contextlib import suppress
 from errno import EAFNOSUPPORT, EINVAL, EMSGSIZE, ENOTSOCK, EOPNOTSUPP, EPERM, EPROTONOSUPPORT, ESOCKTNOSUPPORT
 from socket import AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, SOCK_DGRAM, SOCK_RAW, SOCK_SEQPACKET, SOCK_STREAM, SOL_SOCKET
 
-from sim.programs.linux.abi.net import Cmsghdr, Mmsghdr, Msghdr, Ucred
-from sim.programs.linux.abi.structure import INT, LONG, UINT
-from sim.programs.linux.abi.time import Timespec
+from sim.programs.abi.net import Cmsghdr, Mmsghdr, Msghdr, Ucred
+from sim.programs.abi.structure import INT, LONG, UINT
+from sim.programs.abi.time import Timespec
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.clocks import to_ns
 from sim.programs.linux.descriptors import IOV_MAX, Buffers, File, gather, one_buffer, read_iovec, scatter, total_size

@@ -24,8 +24,8 @@ from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLRDHUP
 from socket import AF_UNIX, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
 from typing import TYPE_CHECKING
 
-from sim.programs.linux.abi.net import Ucred
-from sim.programs.linux.abi.structure import USHORT
+from sim.programs.abi.net import Ucred
+from sim.programs.abi.structure import USHORT
 from sim.programs.linux.calls import Blocking, Errno
 from sim.programs.linux.fs import directories, vfs
 from sim.programs.linux.net.socket_base import Socket, SocketMessage, drop_files, family_of

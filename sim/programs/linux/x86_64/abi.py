@@ -2,7 +2,7 @@
 
 from typing import Annotated, Final
 
-from sim.programs.linux.abi.structure import I64, U64, Pointer, Structure
+from sim.programs.abi.structure import I64, U64, Pointer, Structure
 
 MACHINE: Final = "x86_64"
 ELF_MACHINE: Final = 62

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from mmap import mmap
 from struct import Struct
 
-from sim.programs.linux.abi.elf import PF_X, PT_LOAD, ElfHeader, ProgramHeader, SectionHeader, Symbol
-from sim.programs.linux.abi.structure import UINT
+from sim.programs.abi.elf import PF_X, PT_LOAD, ElfHeader, ProgramHeader, SectionHeader, Symbol
+from sim.programs.abi.structure import UINT
 
 _SHF_EXECINSTR = 4
 _STT_FUNC = 2

@@ -1,6 +1,6 @@
 """Compiles the C parts. A wheel has them built; a checkout builds them on first use, into the user's cache.
 
-The build hook runs this file by its path, so it imports nothing of Seedstorm.
+The build hook runs this file before any dependency is installed, so it may import only the standard library and `host`.
 """
 
 import hashlib
@@ -13,6 +13,8 @@ import tempfile
 from functools import cache
 from pathlib import Path
 
+from sim.programs.host import Unavailable, cache_folder
+
 _SOURCES = Path(__file__).parent
 _OPTIONS = {
     "launcher": ["launcher.c"],
@@ -22,23 +24,6 @@ _OPTIONS = {
         "-Wl,--hash-style=both,--build-id=none,-soname,linux-vdso.so.1", "vdso.c",
     ],
 }  # fmt: skip
-
-
-class Unavailable(Exception):
-    """A Linux program cannot run as a node here. The message says what to do."""
-
-
-def cache_folder() -> Path:
-    """Return the folder for what can be made again: the C parts, and the disk images of `setup`."""
-    base = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"))
-    folder = base / "seedstorm"
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise Unavailable(
-            f"cannot create {folder}: {error.strerror}; set XDG_CACHE_HOME to a folder of yours"
-        ) from None
-    return folder
 
 
 @cache

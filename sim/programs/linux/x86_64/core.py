@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from sim.programs.linux.abi.elf import (
+from sim.programs.abi.elf import (
     ELF64_IDENTITY,
     ET_CORE,
     PT_LOAD,
@@ -16,7 +16,7 @@ from sim.programs.linux.abi.elf import (
     ProgramHeader,
     ThreadStatus,
 )
-from sim.programs.linux.abi.structure import ULONG
+from sim.programs.abi.structure import ULONG
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.tasks import Process, Thread
 from sim.programs.linux.x86_64.abi import ELF_MACHINE, PAGE, Registers

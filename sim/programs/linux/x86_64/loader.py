@@ -11,7 +11,7 @@ from errno import EINVAL, ENOEXEC
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PROT_EXEC, PROT_READ, PROT_WRITE
 from posix import fstat, pread, write  # during a run, the functions of `os` are wrapped by the guard
 
-from sim.programs.linux.abi.elf import (
+from sim.programs.abi.elf import (
     ELF64_IDENTITY,
     ET_DYN,
     ET_EXEC,
@@ -25,7 +25,7 @@ from sim.programs.linux.abi.elf import (
     ElfHeader,
     ProgramHeader,
 )
-from sim.programs.linux.abi.structure import ULONG
+from sim.programs.abi.structure import ULONG
 from sim.programs.linux.calls import Errno, Unsupported
 from sim.programs.linux.real_files import memfd_create
 from sim.programs.linux.x86_64.abi import ELF_MACHINE, MACHINE, PAGE

@@ -18,8 +18,9 @@ from mmap import MAP_ANONYMOUS, MAP_PRIVATE, MAP_SHARED, PROT_EXEC, PROT_READ, P
 from posix import pread, pwrite  # during a run, the functions of `os` are wrapped by the guard
 from typing import Final
 
-from sim.programs.linux.abi.signals import SI_KERNEL, Siginfo
-from sim.programs.linux.abi.structure import INT, ULONG
+from sim.programs.abi.signals import SI_KERNEL, Siginfo
+from sim.programs.abi.structure import INT, ULONG
+from sim.programs.host import Unavailable
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.x86_64.abi import (
     CALL_NUMBERS,
@@ -30,7 +31,7 @@ from sim.programs.linux.x86_64.abi import (
     Sigaction,
     SignalContext,
 )
-from sim.programs.linux.x86_64.build import Unavailable, built_parts
+from sim.programs.linux.x86_64.build import built_parts
 from sim.programs.linux.x86_64.instructions import REGISTER_NAMES
 from sim.programs.linux.x86_64.traps import TRAP, find_traps
 from sim.world.units import MS

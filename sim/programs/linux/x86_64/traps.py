@@ -15,8 +15,8 @@ from mmap import MAP_PRIVATE, PROT_READ, mmap
 from posix import fstat, pread  # during a run, the functions of `os` are wrapped by the guard
 from typing import Final, NamedTuple
 
-from sim.programs.linux.abi.elf import ELF64_IDENTITY
-from sim.programs.linux.abi.structure import INT
+from sim.programs.abi.elf import ELF64_IDENTITY
+from sim.programs.abi.structure import INT
 from sim.programs.linux.x86_64.binaries import Binary
 from sim.programs.linux.x86_64.instructions import LENGTH_MAX, boundaries, reachable
 

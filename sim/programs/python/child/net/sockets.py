@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from sim.programs.linux.abi.structure import INT
+from sim.programs.abi.structure import INT
 from sim.programs.machine.addresses import (
     ANY_ADDRESS,
     ANY_IPV6_ADDRESS,

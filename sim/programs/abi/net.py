@@ -2,7 +2,7 @@
 
 from typing import Annotated
 
-from sim.programs.linux.abi.structure import I32, I64, U8, U16, U32, Pointer, Structure
+from sim.programs.abi.structure import I32, I64, U8, U16, U32, Pointer, Structure
 
 
 class SockaddrIn(Structure, c_type="struct sockaddr_in", headers="netinet/in.h", size=16):

@@ -1,7 +1,7 @@
 """Files, directories, locks, inotify and shared memory."""
 
-from sim.programs.linux.abi.structure import I16, I32, I64, U8, U16, U32, U64, Structure
-from sim.programs.linux.abi.time import Timespec
+from sim.programs.abi.structure import I16, I32, I64, U8, U16, U32, U64, Structure
+from sim.programs.abi.time import Timespec
 
 
 class Stat(Structure, c_type="struct stat", headers="sys/stat.h", size=144):

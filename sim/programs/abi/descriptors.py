@@ -1,6 +1,6 @@
 """What the calls on any descriptor take: buffers, poll events, and the owner who receives SIGIO."""
 
-from sim.programs.linux.abi.structure import I32, I64, U16, U32, U64, Pointer, Structure
+from sim.programs.abi.structure import I32, I64, U16, U32, U64, Pointer, Structure
 
 
 class Iovec(Structure, c_type="struct iovec", headers="sys/uio.h"):

@@ -2,7 +2,7 @@
 
 from typing import Self
 
-from sim.programs.linux.abi.structure import I32, U32, U64, Structure
+from sim.programs.abi.structure import I32, U32, U64, Structure
 
 SI_USER, SI_KERNEL, SI_TIMER, SI_TKILL = 0, 0x80, -2, -6
 

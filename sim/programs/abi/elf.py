@@ -3,7 +3,7 @@
 from enum import IntEnum
 from typing import Annotated, Final
 
-from sim.programs.linux.abi.structure import I32, I64, U8, U16, U32, U64, Structure
+from sim.programs.abi.structure import I32, I64, U8, U16, U32, U64, Structure
 
 ELF_MAGIC: Final = b"\x7fELF"
 ELF64_IDENTITY: Final = ELF_MAGIC + b"\2\1\1"

@@ -2,8 +2,8 @@
 
 from typing import Annotated
 
-from sim.programs.linux.abi.structure import I16, I32, I64, U16, U32, U64, Pointer, Structure
-from sim.programs.linux.abi.time import Timeval
+from sim.programs.abi.structure import I16, I32, I64, U16, U32, U64, Pointer, Structure
+from sim.programs.abi.time import Timeval
 
 
 class Rlimit(Structure, c_type="struct rlimit", headers="sys/resource.h"):

@@ -2,7 +2,7 @@
 
 from typing import Self
 
-from sim.programs.linux.abi.structure import I32, I64, U32, U64, Structure
+from sim.programs.abi.structure import I32, I64, U32, U64, Structure
 from sim.world.units import SECOND, US
 
 

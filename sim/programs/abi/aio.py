@@ -1,6 +1,6 @@
 """The requests and results of asynchronous I/O."""
 
-from sim.programs.linux.abi.structure import I16, I32, I64, U16, U32, U64, Pointer, Structure
+from sim.programs.abi.structure import I16, I32, I64, U16, U32, U64, Pointer, Structure
 
 
 class Iocb(Structure, c_type="struct iocb", headers="linux/aio_abi.h"):
