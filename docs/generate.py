@@ -75,9 +75,15 @@ def _scenario() -> Iterator[str]:
     yield "# Scenario keys"
     yield "[Faults](faults.md), [checks](checks.md) and [parameters](parameters.md) have pages of their own."
     yield from _section(Scenario, "", 2)
-    yield from ("## The defaults of version 2", "All other tables give those of version 1.")
-    changed = (f"| `{one.path}` | `{one.version_1}` | `{one.version_2}` | {one.why} |" for one in DEFAULTS)
-    yield "\n".join(("| key | version 1 | version 2 | effect |", "|---|---|---|---|", *changed)).replace("`None`", "")
+    for version in sorted({default.since for default in DEFAULTS}):
+        others = (
+            "All other tables give those of version 1." if version == 2 else "It also has those of earlier versions."
+        )
+        yield from (f"## The defaults of version {version}", others)
+        changed = [default for default in DEFAULTS if default.since == version]
+        lines = (f"| `{one.path}` | `{one.earlier}` | `{one.value}` | {one.why} |" for one in changed)
+        head = f"| key | version {version - 1} | version {version} | effect |"
+        yield "\n".join((head, "|---|---|---|---|", *lines)).replace("`None`", "")
     yield from ("## When a fault fires", _text(When))
     yield from _section(When, "faults", 3)
     _, table, lists = (selectors.__doc__ or "").split("\n\n")

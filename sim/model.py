@@ -17,7 +17,7 @@ from functools import cache, cached_property
 from importlib.metadata import entry_points
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Generic, Protocol, cast
+from typing import Any, Generic, Literal, Protocol, cast, get_args
 
 import pydantic
 from typing_extensions import TypeVar
@@ -42,6 +42,10 @@ CURRENT_FOLDERS: list[str] = []
 
 Factory = Callable[[], Actor]
 Roles = Mapping[str, Callable[[Mapping[str, Actor]], Iterable[str]]]
+Software = Literal["actors", "programs", "python", "maelstrom", "mixed"]
+"""What the nodes of a model run: simulated `actors`, only real `programs`, only `python` programs, programs that speak
+the protocol of `maelstrom`, or real programs `mixed` with code of the model's own."""
+SystemRole = Literal["service", "store", "external", "job"]
 
 
 class Parameters(pydantic.BaseModel):
@@ -107,6 +111,8 @@ class System(Generic[SettingsT, PartsT]):
         """Whether its servers are real programs. The functions of `sim.programs` set this."""
         self.must_recover = False
         """Whether the check `recovery` judges those programs."""
+        self.checks: list[Callable[[], Check]] = []
+        """Factories of the checks that its programs bring. A check of the same class in the model replaces one."""
         self._shared: dict[type, object] = {}
 
     @property
@@ -210,8 +216,19 @@ class Model:
     """For verbs that depend on the parameters. From these and `verbs`, returns the default verbs and all verbs."""
     validate_key: Callable[[str, str, Sequence[str]], Iterable[str]] = lambda *_: ()
     """Takes the verb and the key of an explicit operation, and the servers' names. Yields a message for each error."""
+    runs: Software | None = None
+    """What `build` puts on the nodes. If it is not declared, a system is built once to find out."""
+    default_role: SystemRole | None = None
+    """The `role` of its systems, unless the scenario gives one."""
+    _described_build: object = field(default=None, repr=False, compare=False)
 
     def __post_init__(self) -> None:
+        if self._described_build not in (None, self.build):  # `dataclasses.replace` has given it another `build`
+            object.__setattr__(self, "runs", None)
+            object.__setattr__(self, "default_role", None)
+        object.__setattr__(self, "_described_build", self.build)
+        if self.runs not in (None, *get_args(Software)):
+            raise TypeError(f"runs of a model: expected one of {', '.join(get_args(Software))}, found {self.runs!r}")
         for attribute in ("verbs", "admin_verbs", "checks", "landmarks", "roles", "mutants", "aliases"):
             value = getattr(self, attribute)
             if not isinstance(value, Mapping):
@@ -224,6 +241,11 @@ class Model:
             object.__setattr__(self, "aliases", aliases_in(self.checks))
         for attribute in ("checks", "landmarks", "roles", "mutants") if self.aliases else ():
             object.__setattr__(self, attribute, AliasedDict(getattr(self, attribute), self.aliases))
+
+    @property
+    def is_program(self) -> bool:
+        """Whether it declares that each node is one real program, with no state in the simulator's process."""
+        return self.runs in ("programs", "python")
 
     @property
     def all_verbs(self) -> Mapping[str, int]:

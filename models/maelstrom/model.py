@@ -66,4 +66,5 @@ MODEL = Model(
     validate=_validate,
     events=(Initialized, BrokeProtocol, MalformedReply),
     first_server_number=0,
+    runs="maelstrom",
 )

@@ -72,6 +72,11 @@ class ReadyProbe(Parameters):
     timeout: Duration = 10 * SECOND
     """How long one test may take."""
 
+    def as_probe(self) -> Probe:
+        return Probe(
+            http=self.http, command=self.command, after=self.after, interval_ns=self.interval, timeout_ns=self.timeout
+        )
+
 
 def _sign_of_readiness(value: object) -> object:
     """Validate it here, so that a mistake gets one message and not one for each form."""
@@ -235,19 +240,39 @@ class Settings(Parameters):
         return read_env_files(self.env_file, folders, has_addresses=self.runs_on_linux) | self.environment
 
     def as_command(self, folders: Sequence[str] = ()) -> Command:
-        ready = Probe(*dict(self.ready).values()) if isinstance(self.ready, ReadyProbe) else self.ready
-        variables = self.variables(folders or scenario_folders())
-        binds = tuple(Bind(**dict(entry)) for entry in self.binds)
+        ready = self.ready
         options = ContainerOptions(
-            self.entrypoint, self.user, self.workdir, self.hostname, binds, self.read_only, self.init
+            entrypoint=self.entrypoint,
+            user=self.user,
+            workdir=self.workdir,
+            hostname=self.hostname,
+            binds=tuple(Bind(**dict(entry)) for entry in self.binds),
+            read_only=self.read_only,
+            init=self.init,
         )
         return Command(
-            (*self.command, *self.arguments), variables, self.files, self.image, self.setup,
-            ready, self.depends_on, self.mounts, self.supervisor, self.names == "strict", self.cpus, self.strace,
-            job=self.job, volumes=self.volumes, tmpfs=self.tmpfs, stdin=self.stdin, container=self.container,
-            container_options=options if self.container else None, starts_after=self.starts_after,
-            stop_signal=self.stop_signal, stop_grace_ns=self.stop_grace,
-        )  # fmt: skip
+            (*self.command, *self.arguments),
+            environment=self.variables(folders or scenario_folders()),
+            files=self.files,
+            image=self.image,
+            setup=self.setup,
+            ready=ready.as_probe() if isinstance(ready, ReadyProbe) else ready,
+            depends_on=self.depends_on,
+            mounts=self.mounts,
+            supervisor=self.supervisor,
+            strict_names=self.names == "strict",
+            cpus=self.cpus,
+            strace=self.strace,
+            job=self.job,
+            volumes=self.volumes,
+            tmpfs=self.tmpfs,
+            stdin=self.stdin,
+            container=self.container,
+            container_options=options if self.container else None,
+            starts_after=self.starts_after,
+            stop_signal=self.stop_signal,
+            stop_grace_ns=self.stop_grace,
+        )
 
 
 _ONLY_FOR = {
@@ -350,6 +375,7 @@ MODEL = Model(
         Assertions.name: lambda _: Assertions(),
     },
     validate=validate,
+    runs="programs",
 )
 
 

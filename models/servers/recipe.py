@@ -135,4 +135,6 @@ def recipe(
         checks={**PROGRAM.checks, Verify.name: verify},
         roles={"leader": leader_by_output},
         validate=validate,
+        runs="programs",
+        default_role="store",
     )

@@ -14,7 +14,6 @@ from sim.programs.linux.x86_64.build import built_parts
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import LoadedScenario, load_text
 from sim.world.crash_site import ModelCrash
-from sim.world.own_names import MODELS_PACKAGE, package_of
 
 
 class Part(NamedTuple):
@@ -31,9 +30,7 @@ class Part(NamedTuple):
 def examine_installation() -> list[Part]:
     """No server is started, and no container engine or registry is asked."""
     compiler = _compiler()
-    servers = [
-        name for name in model_names() if package_of(find_model(name).build.__module__) == f"{MODELS_PACKAGE}.servers"
-    ]
+    servers = [name for name in model_names() if find_model(name).default_role == "store"]
     return [
         _extra("programs", "greenlet"),
         compiler,

@@ -194,19 +194,19 @@ def _events(only: str = "") -> list[NameAndAbout]:
     return [
         (f"{name} {kind.__name__}", _first_doc_line(kind) if kind.__doc__ else "")
         for name, model in _models_named(only).items()
-        for kind in model.event_types or (_undeclared_events(model) if only else ())
+        for kind in model.event_types or (_undeclared_events(name, model) if only else ())
     ]
 
 
-def _undeclared_events(model: "Model") -> list[type]:
+def _undeclared_events(name: str, model: "Model") -> list[type]:
     """Return the events of the model's own package, and those of real programs if it uses them."""
-    from sim import programs
     from sim.programs import events
+    from sim.scenario.deployment import software_of
+    from sim.scenario.schema import SystemEntry
     from sim.world.message import Event, loaded_subclasses
     from sim.world.own_names import package_of
 
-    used = (inspect.getmodule(value) for value in model.build.__globals__.values())
-    runs_programs = any(module and module.__name__.startswith(programs.__name__) for module in used)
+    runs_programs = software_of(SystemEntry(model=name)) != "actors"
     return [
         kind
         for kind in loaded_subclasses(Event)

@@ -132,8 +132,10 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
     for deployment in deployments:
         model, system = deployment.model, deployment.system
         nodes = frozenset(system.factories)
-        for name, make in model.checks.items():
-            check = make(system)
+        listed = [(name, make(system)) for name, make in model.checks.items()]
+        brought = (make() for make in system.checks)
+        listed += [(own.name, own) for own in brought if not any(isinstance(check, type(own)) for _, check in listed)]
+        for name, check in listed:
             if not check.name:
                 check.name = name
             aliases = tuple(old for old, new in model.aliases.items() if new == name)

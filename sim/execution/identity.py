@@ -22,7 +22,7 @@ from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.scenario.user_modules import add_import_paths, after_switch
-from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, package_of, top_package
+from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, top_package
 
 DEPENDENCIES = ("simpy", "msgspec", "pydantic", "PyYAML", "networkx", "numpy")
 
@@ -59,8 +59,7 @@ def _differing(here: object, there: object) -> tuple[str, str]:
 
 
 _PROGRAM_PARAMETERS = ("main", "client")
-_PROGRAM_PACKAGES = (f"{MODELS_PACKAGE}.program", f"{MODELS_PACKAGE}.servers")
-"""The models of these packages run the user's Python code, whose modules those parameters name."""
+"""With these parameters, a model of programs names the user's Python modules."""
 
 
 def user_modules_of(scenario: Scenario) -> tuple[str, ...]:
@@ -81,7 +80,7 @@ def _referenced_modules(scenario: Scenario) -> Iterator[str]:
             yield module
         elif top_package(built := find_model(module).build.__module__) != MODELS_PACKAGE:  # a third-party model
             yield built
-        if package_of(find_model(entry.model).build.__module__) in _PROGRAM_PACKAGES:
+        if find_model(entry.model).runs == "programs":
             yield from (
                 str(entry.parameters[name]).partition(":")[0]
                 for name in _PROGRAM_PARAMETERS

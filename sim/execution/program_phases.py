@@ -15,6 +15,7 @@ from sim.execution.result import Run, meets_expectation, worst_status
 from sim.model import System
 from sim.scenario.deployment import driver_name
 from sim.scenario.planned import PlannedFault
+from sim.scenario.roles import jobs_under_test
 from sim.scenario.schema import Scenario, TestsEntry
 from sim.world.kernel import OutOfEvents
 from sim.world.quantities import show_exact_ns
@@ -48,16 +49,19 @@ class ProgramPhases:
 
     def start(self, run_until: Callable[[int], None]) -> None:
         """With `count_from: ready`, start the servers, and set the world's origin when they are ready."""
-        from sim.programs.startup import never_ready, start_servers
+        from sim.programs.startup import has_ended, never_ready, start_servers
 
         world, limit_ns = self._world, self._scenario.limits.start
         if self._scenario.count_from == "boot":
             return
-        for end in start_servers(world, limit_ns):
+        jobs = jobs_under_test(self._scenario)
+        for end in start_servers(world, limit_ns, jobs):
             run_until(end)
         world.origin = world.now
-        if late := never_ready(world):
+        if late := never_ready(world, jobs):
             limit = f" within {format_ns(limit_ns)} (`limits.start`)" if world.now >= limit_ns else ""
+            if has_ended(late[0]):
+                raise NeverReady(f"the run never began, because {late[0].name} exited before it was ready")
             raise NeverReady(f"the run never began, because {late[0].name} was not ready{limit}")
         if self._scenario.tests is not None:
             self._prepare_tests(self._scenario.tests, run_until)

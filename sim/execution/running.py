@@ -34,6 +34,7 @@ from sim.scenario.fault_injector import FaultInjector, Fired
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
 from sim.scenario.plan import draw_plan
+from sim.scenario.roles import external_servers
 from sim.scenario.schema import Scenario
 from sim.scenario.swarm import drawn_parameters, format_parameters, with_parameters
 from sim.scenario.user_modules import add_import_paths
@@ -107,16 +108,23 @@ class Running:
                 self.world, stop_at_violation=check.may_stop_run(scenario.expect) and scenario.stop == "violation"
             )
         self._checks_enabled = checks_enabled
-        self._programs = self._program_phases()
         self.at_end: Callable[[], None] = lambda: None
         """Is called when the run has reached the end that its result describes. The world may run on after that."""
-        self._storm_watch = StormWatch(self.world, scenario.limits.storm if self._programs else None)
+        has_programs = any(item.system.runs_programs for item in self._deployments)
+        self._storm_watch = StormWatch(self.world, scenario.limits.storm if has_programs else None)
         self._has_booted = self._has_begun = False
         self._fingerprint, self._sealed_at = "", -1
         self._refusals = Refusals(self.world, scenario.accept_refusals)
-        targets = without_spared(self._roster, scenario)
-        self._plan = draw_plan(scenario, seed, len(targets.servers))
-        self._injector = FaultInjector(self.world, self._plan, targets, self._settle_start_ns)
+        self._plan_run()
+
+    def _plan_run(self) -> None:
+        """Set up what depends on the scenario and the seed, but not on the boot."""
+        targets = without_spared(self._roster, self.scenario)
+        self._plan = draw_plan(self.scenario, self.seed, len(targets.servers))
+        external = external_servers(self.scenario)
+        self._injector = FaultInjector(self.world, self._plan, targets, self._settle_start_ns, external)
+        systems = [item.system for item in self._deployments if item.system.runs_programs]
+        self._programs = ProgramPhases(self.world, self.scenario, systems, self.seed) if systems else None
 
     def _choose(self, loaded: LoadedScenario, seed: int) -> Scenario:
         self._started_s = _real_clock()
@@ -138,10 +146,6 @@ class Running:
             origin=lambda: self.world.origin,
             has_restarted=lambda name: name in self.world.nodes and self.world.nodes[name].incarnation > 1,
         )
-
-    def _program_phases(self) -> ProgramPhases | None:
-        systems = [item.system for item in self._deployments if item.system.runs_programs]
-        return ProgramPhases(self.world, self.scenario, systems, self.seed) if systems else None
 
     def advance(self, t_ns: int) -> None:
         """Run to a time between the origin and the end of the duration. `finish` goes on from there."""
@@ -165,9 +169,9 @@ class Running:
     def branch(self, loaded: LoadedScenario, seed: int) -> None:
         """After `run_trunk`, become the run of another scenario and seed, which has been the same so far."""
         world, scenario = self.world, self._choose(loaded, seed)
-        self._plan = draw_plan(scenario, seed, len(self._roster.servers))
         world.setting = replace(world.setting, reseeds=tuple((entry.at, entry.seed) for entry in scenario.reseed))
         if (trunk_ns := self._injector.trunk_ns) is not None:
+            self._plan = draw_plan(scenario, seed, len(without_spared(self._roster, scenario).servers))
             self._injector.branch(self._plan)
             world.plan_reseeds(entry for entry in world.setting.reseeds if entry[0] >= trunk_ns)
             return
@@ -175,8 +179,7 @@ class Running:
         for item in self._deployments:
             for name, (factory, _) in item.system.factories.items():
                 world.nodes[name]._factory = factory
-        self._programs = self._program_phases()
-        self._injector = FaultInjector(world, self._plan, self._roster, self._settle_start_ns)
+        self._plan_run()
 
     def progress(self) -> str:
         """Say how far the run has come, as in "at 1.2s of 20s"."""

@@ -34,6 +34,9 @@ GROUPS: Final = {
 }
 """The faults that have several kinds. Any other fault is a kind of its own."""
 
+NETWORK_FAULTS: Final = frozenset(("connection", "dns", "hold", "link", "partition", "schedule", "straggle"))
+"""The faults that leave the processes, disks and clocks of their targets alone."""
+
 
 def known_kinds() -> list[str]:
     return [*FAULTS, *(kind for kinds in GROUPS.values() for kind in kinds)]

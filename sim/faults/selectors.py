@@ -182,6 +182,12 @@ def _is_named(node: str, pattern: str) -> bool:
     return fnmatchcase(node, pattern) or node.replace("/", "-").lower() == pattern
 
 
+def names_node_or_system(member: str, node: str) -> bool:
+    """Return whether a selector's member asks for this node by its name, or is limited to its system."""
+    system = split_scope(member)[0]
+    return node.startswith(f"{system}/") if system else not member.startswith("*") and _is_named(node, member)
+
+
 def _count(member: str, total: int) -> int:
     """Return how many of `total` servers a `random:` member selects. A percentage is rounded up."""
     match = _RANDOM.match(member)

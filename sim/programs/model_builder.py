@@ -49,8 +49,10 @@ def put(
     policy for a server that exits. `preempt` says where threads can switch: see docs/programs.md. Servers and
     clients start when the systems in `depends_on` are ready. A `job` is ready when it has ended well. With
     `client_as="command"`, the clients run under the simulated Linux kernel.
+
+    The system gets the checks `verify`, `assertions` and `recovery`. The model need not list them.
     """
-    system.runs_programs = system.must_recover = True
+    _declare_programs(system, client)
     templates = dict(environment or {})
     # The variables without placeholders, which are the same on every node.
     shared = {key: value for key, value in templates.items() if with_names(value, "", system.servers) == value}
@@ -61,8 +63,8 @@ def put(
         config = PythonProgram(
             main,
             entry_points,
-            argv,
-            env,
+            arguments=argv,
+            environment=env,
             shared_environment=shared,
             script=None,
             supervisor=supervisor,
@@ -81,8 +83,8 @@ def put(
             config = PythonProgram(
                 client,
                 entry_points,
-                argv,
-                env,
+                arguments=argv,
+                environment=env,
                 shared_environment=shared,
                 script=script,
                 preempt=preempt,
@@ -104,9 +106,10 @@ def put_command(
     A function in place of the command receives the server's index, from 0. The clients start when all servers are
     ready. They get the environment of the first server's command, without the paths of a container, and
     `client_environment`. With
-    `client_as="command"` they run under the simulated Linux kernel too, which libraries such as psycopg need.
+    `client_as="command"` they run under the simulated Linux kernel too, which libraries such as psycopg need. The
+    system gets the same checks as from `put`.
     """
-    system.runs_programs = system.must_recover = True
+    _declare_programs(system, client)
     commands = [command if isinstance(command, Command) else command(index) for index in range(system.size)]
     system.shared(_Commands).extend(commands)
     for server, own in zip(system.servers, commands, strict=True):
@@ -124,6 +127,13 @@ def put_command(
         env = {key: with_names(value, script.client, system.servers) for key, value in templates.items()}
         config = PythonProgram(client, (client,), environment=env, script=script, depends_on=(system.name,))
         system.client(script.client, partial(_ClientOfCommand, config))
+
+
+def _declare_programs(system: System, client: str) -> None:
+    system.runs_programs = system.must_recover = True
+    system.checks.append(Assertions)
+    if client and system.scripts:
+        system.checks.append(partial(Verify, client))
 
 
 class _Commands(list[Command]):
@@ -144,8 +154,9 @@ def put_test_driver(
     """Add a client node on which one test command can run: with the servers' image and variables, or on the host."""
     first = next(iter(system.shared(_Commands) if like_its_servers else ()), Command(()))
     command = Command(
-        arguments, {**first.environment, **environment}, first.files, mounts=first.mounts, cpus=first.cpus,
-        volumes=first.volumes, tmpfs=first.tmpfs, ready=Probe(after="start"), is_idle=True, container=first.container,
+        arguments, environment={**first.environment, **environment}, files=first.files, mounts=first.mounts,
+        cpus=first.cpus, volumes=first.volumes, tmpfs=first.tmpfs, ready=Probe(after="start"), is_idle=True,
+        container=first.container,
         container_options=first.container_options and replace(first.container_options, hostname="", init=True),
     )  # fmt: skip
     system.runs_programs = True
@@ -222,5 +233,6 @@ def program(
         about=about,
         build=build,
         parameters=model_options.pop("parameters", Parameters),
+        runs="python",
         **model_options,
     )

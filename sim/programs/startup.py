@@ -1,6 +1,6 @@
 """The first start of a scenario's real programs: waiting for it, and saying why a server is not ready."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final
 
 from sim.programs.health import Health
@@ -29,14 +29,23 @@ def back_off(world: "World", *, enabled: bool) -> None:
         health.backs_off = enabled
 
 
-def start_servers(world: "World", limit_ns: int) -> Iterator[int]:
-    """Start the servers. Yield times to run until, for as long as one of them may still become ready."""
+def start_servers(world: "World", limit_ns: int, jobs: Collection[str] = ()) -> Iterator[int]:
+    """Start the servers. Yield times to run until, for as long as one of them may still become ready.
+
+    The systems in `jobs` are left to `World.boot`. But a server may need one without saying so, as it may need a
+    migration. So they start early if a server fails twice, or is still not ready after a quarter of the limit.
+    """
+    held = [node for node in world.nodes.values() if not node.is_client and node.system in jobs]
     for node in world.nodes.values():
-        if not node.is_client:
+        if not node.is_client and node not in held:
             world.at(0, node.start)
     yield 0
     back_off(world, enabled=True)
-    while (late := never_ready(world)) and world.now < limit_ns and not any(map(has_ended, late)):
+    while (late := never_ready(world, jobs)) and world.now < limit_ns and not any(map(has_ended, late)):
+        if held and (world.now >= limit_ns // 4 or any(health_of_servers(world)[node].failures > 1 for node in late)):
+            for node in held:
+                world.at(world.now, node.start)
+            held = []
         yield world.now + POLL_INTERVAL
     back_off(world, enabled=False)
     for node in world.nodes.values():
@@ -44,9 +53,14 @@ def start_servers(world: "World", limit_ns: int) -> Iterator[int]:
             node.actor.on_all_ready()
 
 
-def never_ready(world: "World") -> "list[Node]":
-    """Return the servers that have never been ready. Those that only wait for others come last."""
-    return sorted((node for node in health_of_servers(world) if not has_been_ready(node)), key=waits_for_others)
+def never_ready(world: "World", ignored_systems: Collection[str] = ()) -> "list[Node]":
+    """Return the servers that have never been ready, the likeliest cause first.
+
+    That is a server that has ended, or else one that has failed. Those that only wait for others come last.
+    """
+    healths = health_of_servers(world)
+    late = (node for node in healths if not has_been_ready(node) and node.system not in ignored_systems)
+    return sorted(late, key=lambda node: (waits_for_others(node), not has_ended(node), not healths[node].failures))
 
 
 def has_ended(node: "Node") -> bool:
@@ -89,10 +103,16 @@ def half_open_notes(world: "World") -> Iterator[tuple[str, str]]:
 
 
 def note_readiness(world: "World") -> None:
-    """Leave a note on each server that has never been ready, and for which others may wait."""
+    """Leave a note on each server that has never been ready, and for which others may wait.
+
+    If one of them has ended, the others are left out. They may only have lacked the time to start.
+    """
+    ended = [node for node in never_ready(world) if has_ended(node)]
     for node, health in health_of_servers(world).items():
         subject = f"readiness of {node.name}"
         world.notes.pop(subject, None)
+        if ended and node not in ended and not health.failures:
+            continue
         if health.awaited_sign and not has_been_ready(node) and not waits_for_others(node):
             actor, last = node.actor, health.last_exit
             if isinstance(actor, Supervised) and actor.has_started and not actor.has_ended and health.failures < 2:

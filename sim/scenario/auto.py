@@ -14,6 +14,7 @@ from sim.model import find_model
 from sim.scenario.deployment import client_names, has_leader, runs_programs, servers_for_faults
 from sim.scenario.nemesis import FaultGenerator, Outage, max_down_of
 from sim.scenario.planned import PlannedFault
+from sim.scenario.roles import external_servers
 from sim.scenario.schema import Nemesis, Scenario, WorkloadEntry
 from sim.world.distributions import Exponential
 from sim.world.quantities import Range, show_exact_ns
@@ -53,9 +54,16 @@ _TEMPOS: dict[_Tempo | None, int] = {
 """The weight of each tempo. None is a run of the full duration."""
 
 
+def draws_for_programs(scenario: Scenario) -> bool:
+    """Without `fitted`, only the shipped models of programs count, so that other models' seeds keep their runs."""
+    if scenario.nemesis is not None and scenario.nemesis.fitted:
+        return runs_programs(scenario)
+    return any(find_model(entry.model).runs in ("programs", "maelstrom") for entry in scenario.systems.values())
+
+
 def _tempo(scenario: Scenario, seed: int) -> _Tempo | None:
     """Return None for a run of the full duration. Programs take long to start, so they always get one."""
-    return None if runs_programs(scenario) else Stream(seed, "nemesis", "auto", "tempo").weighted(_TEMPOS)
+    return None if draws_for_programs(scenario) else Stream(seed, "nemesis", "auto", "tempo").weighted(_TEMPOS)
 
 
 # Settings.
@@ -103,7 +111,7 @@ def drawn_faults(scenario: Scenario, seed: int, servers: int, outages: list[Outa
     settle_start_ns = scenario.duration - scenario.settle
     phase = settle_start_ns - nemesis.start
     tempo = _tempo(scenario, seed) or _Tempo(phase, max(1, phase // 10), Range(max(1, phase // 200), phase // 3 + 1))
-    if runs_programs(scenario) and "process-crash" in allowed_kinds(nemesis):  # a worker may be the only process
+    if draws_for_programs(scenario) and "process-crash" in allowed_kinds(nemesis):  # a worker may be the only process
         nemesis = nemesis.model_copy(update={"also": (*nemesis.also, "kill")})
     kinds = _drawn_kinds(nemesis, stream.child("kinds"), is_burst=tempo in _BURSTS)
     max_down = max(1, max_down_of(scenario, nemesis, servers)) if stream.child("down").below(3) == 0 else 2 * servers
@@ -120,8 +128,11 @@ def drawn_faults(scenario: Scenario, seed: int, servers: int, outages: list[Outa
         restart_delay=scenario.machines.restart,
     )
     generator.kinds, generator.clients, generator.has_leader = kinds, client_names(scenario), has_leader(scenario)
-    generator.at_calls = nemesis.at_calls if runs_programs(scenario) else 0
-    generator.servers = [name for names in servers_for_faults(scenario).values() for name in names]
+    generator.at_calls = nemesis.at_calls if draws_for_programs(scenario) else 0
+    external = external_servers(scenario)
+    generator.servers = [
+        name for names in servers_for_faults(scenario).values() for name in names if name not in external
+    ]
     lasting = " to ".join(map(format_ns, tempo.for_))
     note = f"auto: {', '.join(kinds)}; a fault every {format_ns(tempo.every)}, for {lasting}"
     return list(generator.faults()), note

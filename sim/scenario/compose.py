@@ -7,6 +7,7 @@ from typing import Any
 
 import yaml
 
+from sim.model import UnknownModel, find_model
 from sim.output.suggestions import did_you_mean
 from sim.programs.containers.compose import Json, Project, Service, aliases_of, read_project, replicas_of, sources_of
 from sim.programs.host import Unavailable
@@ -58,7 +59,7 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
     running = [name for name in present if not _replaces(given.get(name, {}))]
     folders = folders_near(str(local_or_bundled(path)))
     services = {
-        name: Service(project, name, running, present, given.get(name, {}).get("parameters", {}), folders)
+        name: Service(project, name, running, present, _own_parameters(given.get(name, {})), folders)
         for name in running
     }
     problems += [_in_file(files, name, *one) for name, service in services.items() for one in sorted(service.problems)]
@@ -72,6 +73,11 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
     return (*(f"Compose says: {line}" for line in project.warnings), *[f"without effect in {unused}"] * bool(unused))
 
 
+def _own_parameters(system: Json) -> Json:
+    parameters: Json = system.get("parameters", {})
+    return {"job": True, **parameters} if system.get("role") == "job" else parameters
+
+
 def _is_well_formed(system: Any) -> bool:
     parameters = system.get("parameters", {}) if isinstance(system, dict) else None
     return isinstance(parameters, dict) and isinstance(parameters.get("environment", {}), dict)
@@ -79,9 +85,13 @@ def _is_well_formed(system: Any) -> bool:
 
 def _replaces(system: Json) -> bool:
     """An entry with a model and a program of its own takes the place of a service. Any other one changes it."""
-    model = str(system.get("model", ""))
-    is_program = model == "program" or "models.program:" in model
-    return bool(system.get("parameters", {}).keys() & {"main", "command", "container"} if is_program else model)
+    if not system.get("model"):
+        return False
+    with suppress(UnknownModel):  # validation reports it
+        model = find_model(str(system["model"]))
+        if model.is_program and "command" in model.parameters.model_fields:
+            return not system.get("parameters", {}).keys().isdisjoint({"main", "command", "container"})
+    return True
 
 
 def _system(project: Project, name: str, service: Service | None, given: Json) -> Json:

@@ -19,8 +19,9 @@ from sim.model import Model, UnknownModel, describe_user_error, find_model
 from sim.output.suggestions import did_you_mean  # returns a suffix such as ", did you mean 'x'?"
 from sim.scenario.auto import allowed_kinds
 from sim.scenario.check_context import create_check
-from sim.scenario.deployment import client_names, is_program, server_names
+from sim.scenario.deployment import client_names, runs_programs, server_names
 from sim.scenario.error_messages import error_message
+from sim.scenario.roles import roles_of, words_of
 from sim.scenario.schema import FaultEntry, Nemesis, Scenario, SystemEntry, WorkloadEntry
 from sim.scenario.swarm import merge_parameters
 from sim.world.quantities import DURATION
@@ -50,6 +51,7 @@ def cross_check(scenario: Scenario) -> Iterator[LocatedError]:
         yield from _validate_checks(scenario, models)
         yield from _validate_zones(scenario)
         yield from _validate_tests(scenario, models)
+        yield from _validate_roles(scenario)
         # Client names come from the explicit operations. If those have errors, skip the checks that need the names.
         if not (workload_errors and any(entry.operations for entry in scenario.workload)):
             yield from _validate_faults(scenario, models)
@@ -104,13 +106,10 @@ def validate_system(name: str, entry: SystemEntry, model: Model) -> Iterator[Loc
 
 def _validate_dependencies(scenario: Scenario, name: str) -> Iterator[LocatedError]:
     """Check the parameters with which real programs wait for other systems."""
-    keys = ("depends_on", "starts_after") if is_program(find_model(scenario.systems[name].model)) else ("depends_on",)
+    keys = ("depends_on", "starts_after") if find_model(scenario.systems[name].model).is_program else ("depends_on",)
 
     def needs(system: str, key: str) -> list[str]:
-        named = scenario.systems[system].parameters.get(key) if system in scenario.systems else None
-        return (
-            named.split() if isinstance(named, str) else [str(one) for one in named] if isinstance(named, list) else []
-        )
+        return words_of(scenario.systems[system], key) if system in scenario.systems else []
 
     for key in keys:
         path, reached = ("systems", name, "parameters", key), needs(name, key)
@@ -123,6 +122,17 @@ def _validate_dependencies(scenario: Scenario, name: str) -> Iterator[LocatedErr
             yield path, f"{name} would wait for itself, so it would never start"
 
 
+def _validate_roles(scenario: Scenario) -> Iterator[LocatedError]:
+    for name, entry in scenario.systems.items():
+        path, is_job = ("systems", name, "role"), bool(entry.parameters.get("job"))
+        if entry.role == "job" and not is_job:
+            yield path, "only a program can be a job; expected `model: program`, without `job: false`"
+        elif entry.role not in (None, "job") and is_job:
+            yield path, f"found {entry.role}, but the parameter `job` makes it a job; remove one of the two"
+    if scenario.nemesis is not None and set(roles_of(scenario).values()) == {"external"}:
+        yield ("nemesis",), "all systems are external, which leaves none to test; give one `role: service`"
+
+
 def _validate_tests(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:
     if (tests := scenario.tests) is None:
         return
@@ -132,7 +142,7 @@ def _validate_tests(scenario: Scenario, models: dict[str, Model]) -> Iterator[Lo
     if set(tests.spare) >= set(models):
         yield ("tests", "spare"), "this leaves no system for the faults"
     if scenario.count_from != "ready":
-        yield ("tests",), "tests begin when all systems are ready; write `version: 2` or `count_from: ready`"
+        yield ("tests",), "tests begin when all systems are ready; write `version: 3` or `count_from: ready`"
     misplaced = ("folder", "template", "parallel", "every") if tests.singleton else ("system", "environment")
     for key in sorted(tests.model_fields_set.intersection(misplaced)):
         yield ("tests", key), f"this applies only to {'test templates' if tests.singleton else '`singleton`'}"
@@ -214,6 +224,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
         model_checks = [name for model in models.values() for name in model.checks]
         known = [*model_checks, *(check.name for check in created if check is not None), *BUILT_IN, "recovery"]
         known += ["test-commands"] if scenario.tests else []
+        known += ["verify", "assertions"] if runs_programs(scenario) else []
         system, _, rest = scenario.expect.removeprefix("violates ").rpartition("/")
         name = rest if system in scenario.systems else scenario.expect.removeprefix("violates ")
         if name not in known and name.partition(" ")[0] not in BUILT_IN:
@@ -298,7 +309,7 @@ def _validate_auto(nemesis: Nemesis) -> Iterator[LocatedError]:
         yield from ((("nemesis", key), f"missing, expected a key {key!r}{hint}") for key in missing)
         yield from (
             (("nemesis", key), "goes only with `auto: true`")
-            for key in ("also", "keep", "at_calls", "episodes")
+            for key in ("also", "keep", "at_calls", "episodes", "fitted")
             if key in given
         )
     known = [kind for kind in known_kinds() if kind != "call"]

@@ -1,12 +1,13 @@
 """Derives the names of the simulated servers and clients, and each client's workload (`Script`), from a scenario."""
 
-from sim.model import Model, find_model
-from sim.scenario.schema import Scenario, WorkloadEntry
-from sim.world.own_names import ENGINE_PACKAGE, MODELS_PACKAGE, package_of
+from contextlib import suppress
+
+from sim.model import Model, Parameters, Software, System, find_model
+from sim.scenario.schema import Scenario, SystemEntry, WorkloadEntry
 from sim.world.quantities import DURATION
 from sim.world.script import Phase, Script, Step
 
-_PROGRAM_PACKAGES = tuple(f"{MODELS_PACKAGE}.{name}" for name in ("program", "servers", "maelstrom"))
+_SOFTWARE_OF_BUILDS: dict[tuple[object, int, str], Software] = {}
 
 
 def server_names(scenario: Scenario) -> dict[str, tuple[str, ...]]:
@@ -36,21 +37,34 @@ def has_leader(scenario: Scenario) -> bool:
     return any("leader" in find_model(system.model).roles for system in scenario.systems.values())
 
 
-def is_program(model: Model) -> bool:
-    """Return whether a model runs one real program: `program`, a recipe, or the result of `sim.programs.program`."""
-    module = model.build.__module__
-    return package_of(module) in _PROGRAM_PACKAGES[:2] or module == f"{ENGINE_PACKAGE}.programs.model_builder"
+def software_of(entry: SystemEntry) -> Software:
+    """Return what a system's nodes run. If its model does not declare that, look at what `build` does."""
+    model = find_model(entry.model)
+    if model.runs is not None:
+        return model.runs
+    key = (model.build, entry.nodes, repr(entry.parameters))
+    if key not in _SOFTWARE_OF_BUILDS:
+        _SOFTWARE_OF_BUILDS[key] = _built_software(model, entry)
+    return _SOFTWARE_OF_BUILDS[key]
+
+
+def _built_software(model: Model, entry: SystemEntry) -> Software:
+    servers = [f"n{model.first_server_number + index}" for index in range(entry.nodes)]
+    system = System("", servers, Parameters())
+    with suppress(Exception):  # validation or the run reports it
+        system.parameters = model.parameters.model_validate(dict(entry.parameters))
+        model.build(system)
+    return "mixed" if system.must_recover else "maelstrom" if system.runs_programs else "actors"
+
+
+def runs_programs(scenario: Scenario) -> bool:
+    """Return whether any system has real programs."""
+    return any(software_of(entry) != "actors" for entry in scenario.systems.values())
 
 
 def suits_snapshots(scenario: Scenario) -> bool:
     """Models may share state with their clients, and `tests` draw during the boot and from all later faults."""
-    return scenario.tests is None and all(is_program(find_model(entry.model)) for entry in scenario.systems.values())
-
-
-def runs_programs(scenario: Scenario) -> bool:
-    """Return whether any system consists of real programs."""
-    packages = (package_of(find_model(entry.model).build.__module__) for entry in scenario.systems.values())
-    return any(package in _PROGRAM_PACKAGES for package in packages)
+    return scenario.tests is None and all(find_model(entry.model).is_program for entry in scenario.systems.values())
 
 
 def scripts(scenario: Scenario) -> dict[str, list[Script]]:

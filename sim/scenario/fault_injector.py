@@ -5,7 +5,7 @@ until a randomly chosen event occurs, and then hits the server that emitted the 
 phase, in which all faults are healed.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
@@ -14,7 +14,8 @@ from sim.faults.aim import EventTrigger
 from sim.faults.atlas import Atlas
 from sim.faults.awaited import Awaited, AwaitedCall, AwaitedOutput, on_each_call, on_each_event
 from sim.faults.fault import Fault, FaultContext, Heal, heal_all
-from sim.faults.selectors import Roster, resolve
+from sim.faults.kinds import NETWORK_FAULTS
+from sim.faults.selectors import Roster, names_node_or_system, resolve
 from sim.scenario.plan import Plan
 from sim.scenario.planned import PlannedFault
 from sim.world.node import Node
@@ -59,9 +60,15 @@ class Skipped:
 
 
 class FaultInjector:
-    """Runs one fault plan. No fault fires after `settle_start_ns`, which counts from the world's origin."""
+    """Runs one fault plan. No fault fires after `settle_start_ns`, which counts from the world's origin.
 
-    def __init__(self, world: World, plan: Plan, roster: Roster, settle_start_ns: int) -> None:
+    The `external` servers get only network faults, unless a fault names them or their system.
+    """
+
+    def __init__(
+        self, world: World, plan: Plan, roster: Roster, settle_start_ns: int, external: Sequence[str] = ()
+    ) -> None:
+        self._external = external
         self.fired: list[Fired] = []
         self.skipped: list[Skipped] = []
         self._world = world
@@ -76,6 +83,9 @@ class FaultInjector:
         self._trigger_counts: dict[str, int] = {}  # by fault id: how often its `after` event has triggered it
         self._trigger: EventTrigger | None = None
         self._aiming: set[str] = set()  # the ids of the aimed faults that wait
+        self._waiting: dict[str, tuple[PlannedFault, str]] = {}
+        """By id, the faults that have found no target and wait for one, each with the reason."""
+        self._merged: set[str] = set()  # the ids of the faults that have joined one of those
         self.trunk_ns: int | None = None
         """If it is set, the faults after this time are left to `branch`."""
 
@@ -100,7 +110,8 @@ class FaultInjector:
         origin = self._world.origin
         used_times = [at - origin for at in used_times if at is not None]
         used_times += [entry.at_ns for entry in self._plan.faults]
-        faults = [_as_fired(planned, fired.get(planned.id, []), used_times, origin) for planned in self._plan.faults]
+        kept = (planned for planned in self._plan.faults if planned.id in fired or planned.id not in self._merged)
+        faults = [_as_fired(planned, fired.get(planned.id, []), used_times, origin) for planned in kept]
         faults.sort(key=lambda fault: -1 if fault.at_ns is None else fault.at_ns)
         return replace(self._plan, faults=tuple(faults))
 
@@ -168,13 +179,16 @@ class FaultInjector:
         self._aiming.discard(planned.id)
         kind = type(planned.fault).verb
         stream = world.stream("fault", planned.id, occurrence)
+        spared = self._spared_by(planned.fault)
+        servers = tuple(name for name in self._roster.servers if name not in spared)
         context = FaultContext(
             planned.id if occurrence < 2 else f"{planned.id}.{occurrence}",
             stream,
-            self._roster,
+            replace(self._roster, servers=servers) if spared else self._roster,
             atlas=self.damaged_disks,
-            aimed_at=aimed_at,
+            aimed_at="" if aimed_at in spared else aimed_at,
         )
+        self._waiting.pop(planned.id, None)
         heal = planned.fault.inject(world, context)
         if heal is None:
             self._retry_or_skip(planned, occurrence, kind, context)
@@ -194,10 +208,21 @@ class FaultInjector:
         world.record_fault(planned.id, "inject", kind, context.targets)
         self._heal_later(planned, fired, heal, context)
 
+    def _spared_by(self, fault: Fault) -> Sequence[str]:
+        if not self._external or fault.verb in NETWORK_FAULTS:
+            return ()
+        members = [member for _, selector in fault.selectors() for member in selector]
+        return [name for name in self._external if not any(names_node_or_system(member, name) for member in members)]
+
     def _retry_or_skip(self, planned: PlannedFault, occurrence: int, kind: str, context: FaultContext) -> None:
         world = self._world
-        if planned.if_none == "wait" and world.now + RETRY_INTERVAL < self._settle_start_ns:
-            world.at(world.now + RETRY_INTERVAL, lambda: self._fire(planned, occurrence))
+        if planned.if_none == "merge" and any(_is_equal(planned, other) for other, _ in self._waiting.values()):
+            self._merged.add(planned.id)
+            return
+        if planned.if_none != "skip" and world.now + RETRY_INTERVAL < self._settle_start_ns:
+            self._waiting[planned.id] = (planned, context.skip_reason)
+            again = self._fire if planned.aim is None else self._aim
+            world.at(world.now + RETRY_INTERVAL, lambda: again(planned, occurrence))
             return
         self.skipped.append(Skipped(planned.id, kind, world.now, context.skip_reason))
         world.record_fault(planned.id, "skip", kind, targets=())
@@ -250,6 +275,9 @@ class FaultInjector:
                 elif isinstance(planned.after, AwaitedCall):
                     reason = planned.after.why_missed
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
+            elif planned.id in self._waiting:
+                reason = self._waiting[planned.id][1]
+                self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
             elif planned.id in self._aiming and not planned.id.startswith("nemesis-"):
                 reason = "it still waited for its `aim` when the faults ended"
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
@@ -264,6 +292,10 @@ class FaultInjector:
     def _restart_if_exited(node: Node) -> None:
         if not node.crash_faults:  # no fault keeps the node down
             node.start()
+
+
+def _is_equal(planned: PlannedFault, other: PlannedFault) -> bool:
+    return planned.fault == other.fault and (planned.aim and planned.aim.nodes) == (other.aim and other.aim.nodes)
 
 
 def _as_fired(planned: PlannedFault, fired: list[Fired], used_times: list[int | None], origin: int) -> PlannedFault:

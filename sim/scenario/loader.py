@@ -169,6 +169,7 @@ class _Validator:
                 ]
             )
         fill_defaults(data)
+        _mark_jobs(data.get("systems"))
         built = dict[str, object](data)
         built["faults"] = self._entries(data, "faults", self._fault)
         built["checks"] = self._entries(data, "checks", self._check)
@@ -293,6 +294,16 @@ class _Validator:
     def _report(self, path: KeyPath, message: str) -> None:
         line, column = self._document.position(path)
         self._problems.append(Problem(self._file, line, column, ".".join(map(str, path)), message))
+
+
+def _mark_jobs(systems: Data) -> None:
+    """`role: job` implies the parameter `job`, if the model has it."""
+    for entry in systems.values() if isinstance(systems, dict) else ():
+        if isinstance(entry, dict) and entry.get("role") == "job":
+            with suppress(UnknownModel):  # validation reports it
+                has_parameter = "job" in find_model(str(entry.get("model"))).parameters.model_fields
+                if has_parameter and isinstance(parameters := entry.setdefault("parameters", {}), dict):
+                    parameters.setdefault("job", True)
 
 
 def _options(fault_name: str, data: Data) -> object:

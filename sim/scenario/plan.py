@@ -140,6 +140,7 @@ def _expand(entry: FaultEntry, name: str, stream: Stream, settle_start_ns: int) 
             for_ns=_draw_duration(when, stream),
             if_none=when.if_none,
             times=1,
+            aim=when.aim,
         )
 
 

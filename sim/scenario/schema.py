@@ -15,6 +15,7 @@ from sim.faults import Fault
 from sim.faults.aim import AimField
 from sim.faults.awaited import AwaitedField
 from sim.faults.selectors import Selector
+from sim.model import SystemRole
 from sim.scenario.fields import Every, Expect, MaxDown, Values
 from sim.world.distributions import Constant
 from sim.world.network import LOOPBACK
@@ -67,6 +68,12 @@ class SystemEntry(Section):
     """Further host names under which real programs find its servers."""
     https: HostNames = ()
     """The outside services for which it is a stub. It gets their names, and a certificate that all nodes trust."""
+    role: SystemRole | None = None
+    """What the system is, which decides its random faults. By default it is inferred, as `roles_from` says.
+
+    A `service` gets kills, deploys and connection resets. A `store` gets power cuts, disk faults and outages. An
+    `external` system, such as a stub, gets only network faults, and keeps its state. A `job` runs to an end.
+    """
 
 
 class ComposeEntry(Section):
@@ -260,10 +267,13 @@ class When(Section):
     """Heal after this duration or range. By default the fault lasts until the settle phase."""
     times: Annotated[int, Field(strict=True, ge=1, le=10_000)] | None = None
     """Fire at most this often. By default that is once with `after`, and without a limit with `every`."""
-    if_none: Literal["skip", "wait"] = "skip"
-    """What to do if the fault finds no target: skip it, or look again every 100 ms."""
+    if_none: Literal["skip", "wait", "merge"] = "skip"
+    """What to do if the fault finds no target: `skip` it, or `wait`, which looks again every 100 ms or aims again.
+
+    `merge` waits too, unless an equal fault is already waiting. The two then count as one.
+    """
     aim: AimField | None = None
-    """From `at` on, wait up to this long for some event, and hit the server that emits it."""
+    """From the fault's time on, wait up to this long for some event, and hit the server that emits it."""
     id_optional_fields: ClassVar[tuple[str, ...]] = ("aim",)
     """A fault's default id is a hash of its fields. It omits these newer fields if they have their defaults."""
 
@@ -275,8 +285,8 @@ class When(Section):
             raise ValueError(f"expected one of at, every, after; found {found}")
         if self.times is not None and self.at is not None:
             raise ValueError("'times' goes with 'every' or 'after', not with 'at'")
-        if self.aim is not None and (self.at is None or self.if_none == "wait"):
-            raise ValueError("'aim' goes with 'at', and cannot be combined with 'if_none: wait'")
+        if self.aim is not None and self.after is not None:
+            raise ValueError("'aim' goes with 'at' or 'every', not with 'after', which names its own event")
         if self.aim is not None and self.aim.outlast and self.for_ is None:
             raise ValueError("'outlast' needs 'for', the longest that the fault may last")
         return self
@@ -303,6 +313,8 @@ class Nemesis(Section):
     """Settings that `auto` leaves as they are written."""
     episodes: pydantic.StrictBool = False
     """In most seeds, `auto` plays sequences of faults and load that are known to hurt services and protocols."""
+    fitted: pydantic.StrictBool = False
+    """The faults of `auto` on real programs wait for a target, and your own models of programs count as programs."""
     at_calls: Probability = 0
     """The share of the crashes of `auto` that hit a real program right behind a file call, mostly a rare one."""
     every: Every = Constant(1 * SECOND)
@@ -409,8 +421,8 @@ The pattern uses literal character ranges, because regex dialects share no other
 class Scenario(Section):
     """A validated scenario. Times are in ns, probabilities in parts per billion, and rates per 1,000 s."""
 
-    version: Literal[1, 2]
-    """The version of the format. Version 2 has the same keys, and better defaults for some."""
+    version: Literal[1, 2, 3]
+    """The version of the format. All versions have the same keys, and later ones have better defaults for some."""
     name: Annotated[str, Field(pattern=NAME)]
     """The scenario's name in outputs, and its folder below `runs`."""
     about: str = ""
@@ -432,6 +444,14 @@ class Scenario(Section):
     """A Compose file. An entry of `systems` then changes its service, or with a `model` of its own replaces it."""
     systems: Annotated[dict[str, SystemEntry], Field(min_length=1)]
     """The systems by name. They share the network and the faults."""
+    roles_from: Literal["dependencies", "software"] = "dependencies"
+    """How the `role` of a system is inferred. Jobs, recipes and a cluster that stands alone are always recognised.
+
+    With `dependencies`, any system that another depends on is a store. With `software`, well-known databases and
+    brokers are stores, `https` stubs are external, and all other programs are services.
+    """
+    jobs_start: Literal["boot", "ready"] = "boot"
+    """When a job starts that no system depends on. With `ready` it starts last, and runs under faults."""
     network: NetworkEntry = NetworkEntry()
     """The network without faults."""
     lookups: Literal["ordered", "shuffled"] = "ordered"

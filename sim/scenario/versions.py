@@ -8,16 +8,16 @@ from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 from sim.model import UnknownModel, find_model
-from sim.scenario.deployment import is_program
 from sim.scenario.schema import expand_nemesis
 
 
 class Default(NamedTuple):
-    """The defaults of one key. In `path`, `*` stands for each entry of a list or mapping."""
+    """A key whose default changes in version `since`. In `path`, `*` stands for each entry of a list or mapping."""
 
+    since: int
     path: str
-    version_1: object
-    version_2: object
+    earlier: object
+    value: object
     why: str
     applies: Callable[[Mapping[str, Any]], bool] = lambda _: True
     """Takes the mapping that holds the key."""
@@ -25,7 +25,7 @@ class Default(NamedTuple):
 
 def _runs_a_program(system: Mapping[str, Any]) -> bool:
     with suppress(UnknownModel):  # validation reports it
-        return is_program(find_model(str(system.get("model"))))
+        return find_model(str(system.get("model"))).is_program
     return False
 
 
@@ -34,34 +34,43 @@ def _is_auto(nemesis: Mapping[str, Any]) -> bool:
     return isinstance(expanded, dict) and expanded.get("auto") is True
 
 
+def _has_compose(scenario: Mapping[str, Any]) -> bool:
+    return "compose" in scenario
+
+
 DEFAULTS: Final = (
-    Default("count_from", "boot", "ready", "Faults and clients begin when all real programs are ready."),
-    Default("systems.*.nodes", 3, 1, "A real program has one node. A model still has three.", _runs_a_program),
-    Default("faults.*.crash.disk", "lose-unsynced", "power-cut", "The seed draws the kind of each power cut."),
-    Default("date", "2026-01-01", "2027-01-01", "Programs accept more recent certificates."),
-    Default("network.sockets", "lenient", "strict", "A `main` meets the errors of the network that Linux gives."),
-    Default("machines.filesystem", None, "ext4", "A `main` has the disk of a `command`."),
-    Default("nemesis.at_calls", "0%", "50%", "`auto` aims half of the crashes of programs at file calls.", _is_auto),
-    Default("nemesis.episodes", False, True, "`auto` plays sequences of faults that are known to hurt.", _is_auto),
-    Default("lookups", "ordered", "shuffled", "With `compose`, all replicas get traffic.", lambda it: "compose" in it),
-    Default("restarted_clients", "start-over", "resume", "A client that restarts repeats no operation and no value."),
-    Default("limits.storm", None, 200_000, "A storm of messages between real programs ends the run."),
-    Default("recovery.wait", "after-verify", "before-verify", "`verify` meets a service that has recovered."),
+    Default(2, "count_from", "boot", "ready", "Faults and clients begin when all real programs are ready."),
+    Default(2, "systems.*.nodes", 3, 1, "A real program has one node. A model still has three.", _runs_a_program),
+    Default(2, "faults.*.crash.disk", "lose-unsynced", "power-cut", "The seed draws the kind of each power cut."),
+    Default(2, "date", "2026-01-01", "2027-01-01", "Programs accept more recent certificates."),
+    Default(2, "network.sockets", "lenient", "strict", "A `main` meets the errors of the network that Linux gives."),
+    Default(2, "machines.filesystem", None, "ext4", "A `main` has the disk of a `command`."),
+    Default(2, "nemesis.at_calls", "0%", "50%", "`auto` aims half of its crashes at file calls.", _is_auto),
+    Default(2, "nemesis.episodes", False, True, "`auto` plays sequences of faults known to hurt.", _is_auto),
+    Default(2, "lookups", "ordered", "shuffled", "With `compose`, all replicas get traffic.", _has_compose),
+    Default(2, "restarted_clients", "start-over", "resume", "A restarted client repeats no operation or value."),
+    Default(2, "limits.storm", None, 200_000, "A storm of messages between real programs ends the run."),
+    Default(2, "recovery.wait", "after-verify", "before-verify", "`verify` meets a service that has recovered."),
+    Default(3, "roles_from", "dependencies", "software", "A service behind a proxy is still a service."),
+    Default(3, "jobs_start", "boot", "ready", "A job that nothing depends on gets its faults while it runs."),
+    Default(3, "nemesis.fitted", False, True, "`auto` skips few faults.", _is_auto),
 )  # fmt: skip
 
 
+def _defaults_of(version: object) -> list[Default]:
+    return [default for default in DEFAULTS if isinstance(version, int) and default.since <= version]
+
+
 def fill_defaults(data: dict[str, Any]) -> None:
-    """Write the defaults of version 2 into a parsed scenario of that version, wherever it gives no value."""
-    if data.get("version") == 2:
-        for default in DEFAULTS:
-            _set_default(data, default, default.version_2)
+    """Write the defaults of its version into a parsed scenario, wherever it gives no value."""
+    for default in _defaults_of(data.get("version")):
+        _set_default(data, default, default.value)
 
 
 def spelt_out(fault: dict[str, Any], version: int) -> dict[str, Any]:
     """Complete a fault that is written without the schema's defaults, so that it means the same under `version`."""
-    if version == 2:
-        for default in DEFAULTS:
-            _set_default({"faults": [fault]}, default, default.version_1)
+    for default in _defaults_of(version):
+        _set_default({"faults": [fault]}, default, default.earlier)
     return fault
 
 

@@ -10,7 +10,7 @@ from sim.scenario.yaml_text import Data, parse
 KEY_ORDER = (
     "version", "name", "about", "seed", "date", "duration", "settle", "count_from", "stop", "compose", "systems",
     "network", "machines", "workload", "tests", "faults", "nemesis", "checks", "recovery", "accept_refusals", "expect",
-    "vary", "limits",
+    "known", "vary", "limits",
 )  # fmt: skip
 """The order of the top-level keys."""
 _MAX_WIDTH = 110

@@ -161,7 +161,7 @@ CASES = {
         "f.yaml:2:10: not YAML: mapping values are not allowed in this context",
     ),
     "a tab before a key": ("  loss:", "\tloss:", "f.yaml:9:1: not YAML: found a tab, expected spaces"),
-    "another version": ("version: 1", "version: 3", "f.yaml:1:1: version: found 3, expected 1 or 2"),
+    "another version": ("version: 1", "version: 4", "f.yaml:1:1: version: found 4, expected 1 or 2 or 3"),
     "a tab": ("settle: 5s", "settle:\t{", "f.yaml:6:5: not YAML: did not find expected ',' or '}'"),
 }
 

@@ -47,7 +47,7 @@ def test_every_shipped_scenario_fits_the_schema_and_names_it(file: Path) -> None
         ("disk: lose-unsynced", "disk: lost"),
         ("- linearizable", "- linearisable"),
         ("expect: pass", "expect: maybe"),
-        ("version: 1", "version: 3"),
+        ("version: 1", "version: 4"),
     ],
 )
 def test_the_schema_refuses_typical_mistakes(old: str, new: str) -> None:

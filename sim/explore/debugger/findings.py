@@ -27,6 +27,7 @@ from sim.explore.traffic.story import (
     story_of,
     suspected_faults,
 )
+from sim.model import find_model
 from sim.world import trace as codes
 from sim.world.units import MS
 from sim.world.world import World
@@ -154,7 +155,8 @@ class _Inside:
         servers = [name for name in timeline.nodes if name in timeline.programs - timeline.clients]
         for node, name in self._files_with_value(world, servers):
             self.in_files.append(Sighting(world.now, node, f"it is now in {name}"))
-        own_systems = {name for name, entry in timeline.scenario.systems.items() if entry.model == "program"}
+        systems = timeline.scenario.systems.items()
+        own_systems = {name for name, entry in systems if find_model(entry.model).default_role != "store"}
         for node in [name for name in servers if world.nodes[name].system in own_systems] or servers:
             self.processes += self._watch.views(world, node, "python") or python_program_views(world, node)
 

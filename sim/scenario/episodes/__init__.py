@@ -5,18 +5,17 @@ independent faults of `auto.py`, which find what nobody has thought of.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
-from sim.model import Model, find_model
 from sim.scenario import auto
-from sim.scenario.deployment import is_program, runs_programs, suits_snapshots
+from sim.scenario.deployment import runs_programs, software_of, suits_snapshots
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.episodes.protocols import Elections
 from sim.scenario.episodes.services import Dense, LongOutage, Mixed
 from sim.scenario.nemesis import Outage
 from sim.scenario.planned import PlannedFault
 from sim.scenario.schema import Scenario
-from sim.world.own_names import ENGINE_PACKAGE
 
 SEEDS_A_BOOT: Final = 16
 _FOR_PROGRAMS = (None, Mixed, Dense, Mixed, LongOutage, Dense, Mixed, Dense)
@@ -24,21 +23,14 @@ _WITH_FURTHER_KINDS = (None, Mixed, None, Dense, None, LongOutage)  # only indep
 _FOR_MODELS = (Elections, None)
 
 
-def _puts_programs(model: Model) -> bool:
-    """A user's own model does if its module has imported `put` or `put_command`. No system has been built yet."""
-    imported = getattr(model.build, "__globals__", {})
-    modules = (getattr(imported.get(name), "__module__", "") for name in ("put", "put_command"))
-    return is_program(model) or f"{ENGINE_PACKAGE}.programs.model_builder" in modules
-
-
 def _playbook(scenario: Scenario, seed: int, outages: list[Outage]) -> Playbook | None:
     assert scenario.nemesis is not None
     if not scenario.nemesis.episodes:
         return None
     styles: tuple[type[Playbook] | None, ...] = _FOR_MODELS
-    if any(_puts_programs(find_model(entry.model)) for entry in scenario.systems.values()):
+    if any(software_of(entry) not in ("actors", "maelstrom") for entry in scenario.systems.values()):
         styles = _WITH_FURTHER_KINDS if scenario.nemesis.also else _FOR_PROGRAMS
-    elif runs_programs(scenario):  # Maelstrom's nodes are slow to start, and have no connections
+    elif auto.draws_for_programs(scenario):  # Maelstrom's nodes are slow to start, and have no connections
         return None
     style = styles[seed % len(styles)]
     playbook = None if style is None else style(scenario, seed, outages)
@@ -65,4 +57,19 @@ def drawn_faults(scenario: Scenario, seed: int, servers: int, outages: list[Outa
     """Return the faults of a seed of `auto`, and a note on them."""
     playbook = _playbook(scenario, seed, outages)
     faults = playbook.play(scenario.duration) if playbook else []
-    return (faults, playbook.note()) if playbook and faults else auto.drawn_faults(scenario, seed, servers, outages)
+    if playbook and faults:
+        return _waiting(scenario, faults), playbook.note()
+    faults, note = auto.drawn_faults(scenario, seed, servers, outages)
+    return _waiting(scenario, faults), note
+
+
+def _waiting(scenario: Scenario, faults: list[PlannedFault]) -> list[PlannedFault]:
+    """With `fitted`, let faults wait for a target. An outage that came later than planned could exceed `max_down`."""
+    nemesis = scenario.nemesis
+    if nemesis is None or not nemesis.fitted or not runs_programs(scenario):
+        return faults
+    is_limited = "max_down" in nemesis.model_fields_set
+    return [
+        planned if is_limited and planned.fault.max_unavailable(1) else replace(planned, if_none="merge")
+        for planned in faults
+    ]

@@ -12,6 +12,7 @@ from sim.scenario.auto import allowed_kinds
 from sim.scenario.deployment import client_names, servers_for_faults
 from sim.scenario.nemesis import FAULTS_MAX, Outage, exceeds_max_down, max_down_of, outage_of
 from sim.scenario.planned import PlannedFault
+from sim.scenario.roles import roles_of
 from sim.scenario.schema import Scenario, WorkloadEntry
 from sim.world.quantities import Range, show_exact_ns, show_rate
 from sim.world.script import READS
@@ -30,7 +31,10 @@ class Playbook(ABC):
         assert scenario.nemesis is not None
         self.scenario, self.nemesis = scenario, scenario.nemesis
         self.random = Stream(seed, "nemesis", "episodes")
-        self.servers, self.clients = servers_for_faults(scenario), client_names(scenario)
+        self.roles, self.clients = roles_of(scenario), client_names(scenario)
+        servers = servers_for_faults(scenario).items()
+        self.servers = {name: nodes for name, nodes in servers if self.roles[name] != "external"}
+        self.external = {name: nodes for name, nodes in servers if self.roles[name] == "external"}
         self.allowed = allowed_kinds(self.nemesis)
         self.allowed += [
             kind

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 from functools import cached_property, partial
 
 from sim.faults.fault import YamlOptions, log_uniform
-from sim.model import find_model
+from sim.scenario.deployment import software_of
 from sim.scenario.episodes.playbook import Playbook
+from sim.scenario.roles import depended_on, dependencies_of, jobs_under_test
 from sim.scenario.schema import WorkloadEntry
-from sim.world.own_names import MODELS_PACKAGE, package_of
 from sim.world.quantities import DURATION
 from sim.world.units import MS, SECOND
 
@@ -47,7 +47,7 @@ class Mixed(Playbook):
 
     def _deal(self) -> Iterator[Episode]:
         yield from self._dealt(self._restarts(self._applications), until=self.now + (self.end - self.now) // 4)
-        deck = [*self._restarts(self._backends), *self._brief(), *self._lasting()]
+        deck = [*self._restarts(self._backends, as_stores=True), *self._brief(), *self._lasting()]
         yield from self._dealt(deck, until=self.end)
 
     def _dealt(self, deck: list[Episode], until: int) -> Iterator[Episode]:
@@ -63,27 +63,43 @@ class Mixed(Playbook):
 
     @cached_property
     def _services(self) -> list[str]:
-        systems = self.scenario.systems
-        return [name for name in self.servers if not systems[name].parameters.get("job")] or list(self.servers)
+        """The systems that run under faults. A job on which others depend has ended before faults begin."""
+        jobs = jobs_under_test(self.scenario)
+        return [name for name in self.servers if self.roles[name] != "job" or name in jobs] or list(self.servers)
 
     @cached_property
     def _backends(self) -> list[str]:
-        """The servers of recipes, the systems on which others depend, and a cluster that stands alone."""
+        """The systems that keep data: the stores, and undeclared services that are needed but need nothing."""
+        if self.scenario.roles_from == "dependencies" and all(self.roles[name] == "job" for name in self._services):
+            return [name for name in self._services if name in self._needed or self._is_lone_cluster(name)]
         systems = self.scenario.systems
-        lists = (systems[name].parameters.get(key) for name in self.servers for key in ("depends_on", "starts_after"))
-        lists = (names.split() if isinstance(names, str) else names for names in lists)
-        needed = [name for names in lists if isinstance(names, list) for name in names]
         return [
             name
             for name in self._services
-            if name in needed
-            or package_of(find_model(systems[name].model).build.__module__) == f"{MODELS_PACKAGE}.servers"
-            or (len(systems) == 1 and systems[name].nodes > 1)
+            if self.roles[name] == "store"
+            or (name in self._needed and not systems[name].role and not dependencies_of(systems[name]))
         ]
 
     @cached_property
     def _applications(self) -> list[str]:
-        return [name for name in self._services if name not in self._backends]
+        by_dependencies = self.scenario.roles_from == "dependencies"
+        return [
+            name
+            for name in self._services
+            if name not in self._backends or (self.roles[name] == "service" and not by_dependencies)
+        ]
+
+    @cached_property
+    def _dependencies(self) -> list[str]:
+        """The systems whose absence others must survive."""
+        return [name for name in self._services if name in self._backends or name in self._needed]
+
+    @cached_property
+    def _needed(self) -> set[str]:
+        return depended_on(self.scenario)
+
+    def _is_lone_cluster(self, system: str) -> bool:
+        return len(self.scenario.systems) == 1 and len(self.servers[system]) > 1
 
     @cached_property
     def _clusters(self) -> list[str]:
@@ -92,13 +108,19 @@ class Mixed(Playbook):
     @cached_property
     def _callers(self) -> list[str]:
         """Selectors of the nodes that wait for replies."""
-        own = [self._all(name) for name in self._applications if len(self.servers) > 1]
+        own = [self._all(name) for name in self._applications if len(self.roles) > 1]
         return [*own, *["clients"] * bool(self.clients)] or ["servers"]
 
     @cached_property
     def _pools(self) -> list[str]:
         """The applications that can have several processes."""
-        return [name for name in self._applications if "main" not in self.scenario.systems[name].parameters]
+        systems = self.scenario.systems
+        return [
+            name
+            for name in self._applications
+            if "main" not in systems[name].parameters
+            and not (self.nemesis.fitted and software_of(systems[name]) == "python")
+        ]
 
     def _grace(self, system: str, default: int) -> int:
         given = self.scenario.systems[system].parameters.get("stop_grace")
@@ -109,12 +131,12 @@ class Mixed(Playbook):
 
     # The decks.
 
-    def _restarts(self, systems: list[str]) -> list[Episode]:
+    def _restarts(self, systems: list[str], *, as_stores: bool = False) -> list[Episode]:
         deck: list[Episode] = []
         for name in systems:
-            episodes = (self._restart, self._blackout) if name in self._backends else (self._deploy, self._kill)
+            episodes = (self._restart, self._blackout) if as_stores else (self._deploy, self._kill)
             deck += [partial(episode, name) for episode in (self._restart, *episodes)]
-            if name in self._backends and len(self.servers) == 1:  # a store that stays down hides the bugs above it
+            if as_stores and len(self.servers) == 1:  # a store that stays down hides the bugs above it
                 deck.append(partial(self._relapse, name))
         return deck
 
@@ -132,11 +154,12 @@ class Mixed(Playbook):
         ]
 
     def _lasting(self) -> list[Episode]:
-        targets = self._backends or self._services
+        targets = self._dependencies or ([] if self.external else self._services)
         return [
             *(partial(self._stall, nodes) for nodes in self._callers),
             *(partial(self._slow, name) for name in targets),
-            *(partial(self._outage, name) for name in self._backends),
+            *(partial(self._outage, name) for name in self._dependencies),
+            *(partial(self._unreachable, name) for name in 2 * [*self.external]),
             *(partial(self._failover, name) for name in 4 * self._clusters),
             self._silence,
             self._no_name,
@@ -239,6 +262,16 @@ class Mixed(Playbook):
             return self.add("deploy", {}, grace, aim=aim) * (1 * SECOND + self.scenario.machines.restart)
         return self.crash("random:1", lasts, aim=aim, cuts=0) * lasts * 2 // 3
 
+    def _unreachable(self, system: str) -> int:
+        """An external system gets its requests and answers too late, or cannot be reached at all."""
+        nodes, lasts = list(self.external[system]), self._ms(1000, 6000)
+        aim = self._aim(self._all(system), "receive", outlast=True)
+        late: YamlOptions = {"from": nodes, "both": False, "latency": f"{self._ms(100, 3200)}ns"}
+        verb, options = self.random.choice(
+            (("partition", {"groups": [nodes, ["others", *self.clients]]}), ("link", late))
+        )
+        return self.add(verb, options, lasts, aim=aim) * lasts // 2
+
     def _failover(self, system: str) -> int:
         """A server, mostly the leader, is cut off with some clients. It may then die with what only it has."""
         lasts, (near, far) = self.random.between(2500, 6000) * MS, self.split_clients()
@@ -276,7 +309,7 @@ class Dense(Mixed):
     def _deal(self) -> Iterator[Episode]:
         early = [*self._restarts(2 * self._applications), *self._brief()] if self._applications else []
         yield from self._dealt(early, until=self.now + (self.end - self.now) * 2 // 3)
-        yield from self._dealt([*self._restarts(2 * self._backends), *self._brief()], until=self.end)
+        yield from self._dealt([*self._restarts(2 * self._backends, as_stores=True), *self._brief()], until=self.end)
 
 
 class LongOutage(Mixed):
@@ -298,14 +331,16 @@ class LongOutage(Mixed):
         yield from self._dealt(self._brief(), until=self.end)
 
     def _away(self) -> int:
-        system = self.random.choice(self._backends or self._services)
-        nodes, left = self.random.choice(self.servers[system]), self.end - self.now
+        system = self.random.choice([*self._dependencies, *self.external] or self._services)
+        nodes, left = self.random.choice((self.servers | self.external)[system]), self.end - self.now
         after = min(left // 8, self._ms(500, 2000))
         lasts = max(1, left - 2 * after)
         ways = [
             partial(self.crash, nodes, lasts, after=after),
             partial(self.add, "partition", {"groups": [nodes, ["others", *self.clients]]}, lasts, after=after),
         ]
+        if system in self.external:
+            del ways[0]
         if not any(way() for way in (ways if self.random.below(4) else ways[::-1])):
             return 0
         if system not in self._clusters:

@@ -36,14 +36,17 @@ def slow(project):
     return {"systems": {"s": SLOW}, "workload": {"clients": 1, "rate": "10/s"}, "faults": [CRASH], "duration": "3s"}
 
 
-@pytest.mark.parametrize(("version", "other"), [(1, 2), (2, 1)])
+@pytest.mark.parametrize(("version", "other"), [(1, 2), (2, 1), (2, 3), (3, 2)])
 def test_the_keys_turn_one_version_into_the_other(project, slow, version, other):
     slow |= {"nemesis": "auto"}
     loaded = project.load(version=version, **slow)
     values = {
-        default.path.replace("systems.*", "systems.s").replace("*", "0"): getattr(default, f"version_{other}")
+        default.path.replace("systems.*", "systems.s").replace("*", "0"): (
+            default.value if other > version else default.earlier
+        )
         for default in DEFAULTS
-        if default.path != "lookups"  # it needs `compose`
+        if default.since == max(version, other)
+        if default.path != "lookups" and not default.path.startswith("tests.")  # these need `compose` and `tests`
     }
     changed, expected = loaded.with_(values), project.load(version=other, **slow)
     assert changed.scenario.model_copy(update={"version": other}) == expected.scenario

@@ -1,0 +1,81 @@
+"""The role of each system, which decides the faults that it gets. A scenario declares it, or it is inferred."""
+
+import re
+from typing import Final
+
+from sim.model import SystemRole, find_model
+from sim.scenario.deployment import server_names, servers_for_faults, software_of
+from sim.scenario.schema import Scenario, SystemEntry
+
+STORES: Final = frozenset((
+    "cassandra", "chroma", "clickhouse", "clickhouse-server", "cockroach", "couchdb", "cp-kafka", "dragonfly",
+    "elasticsearch", "etcd", "kafka", "keydb", "mariadb", "mariadbd", "meilisearch", "memcached", "milvus", "minio",
+    "mongo", "mongod", "mongodb", "mysql", "mysqld", "nats", "nats-server", "neo4j", "opensearch", "pgvector",
+    "postgis", "postgres", "postgresql", "qdrant", "rabbitmq", "rabbitmq-server", "redis", "redis-server",
+    "redis-stack-server", "redpanda", "timescaledb", "valkey", "valkey-server", "weaviate", "zookeeper",
+))  # fmt: skip
+"""The images and programs that are known to be databases or brokers."""
+
+
+def roles_of(scenario: Scenario) -> dict[str, SystemRole]:
+    """Return the role of each system that gets faults."""
+    return {name: scenario.systems[name].role or _inferred(scenario, name) for name in servers_for_faults(scenario)}
+
+
+def _inferred(scenario: Scenario, name: str) -> SystemRole:
+    entry = scenario.systems[name]
+    model = find_model(entry.model)
+    if entry.parameters.get("job"):
+        return "job"
+    if model.default_role is not None:
+        return model.default_role
+    if len(scenario.systems) == 1 and entry.nodes > 1:  # a cluster that stands alone replicates its own data
+        return "store"
+    if scenario.roles_from == "dependencies":
+        return "store" if name in depended_on(scenario) else "service"
+    if entry.https and len(scenario.systems) > 1:
+        return "external"
+    return "store" if software_of(entry) == "actors" or _runs_a_known_store(entry) else "service"
+
+
+def _runs_a_known_store(entry: SystemEntry) -> bool:
+    """An image of a store is often used for its client tools, so a `command` that names a program decides."""
+    program = next(iter(words_of(entry, "command")), "")
+    if program and not program.startswith("-"):
+        return program.rpartition("/")[2] in STORES
+    image = str(entry.parameters.get("container", "")).partition("@")[0]
+    return re.split(r"[:.]", image.rpartition("/")[2])[0] in STORES and not words_of(entry, "entrypoint")
+
+
+def words_of(entry: SystemEntry, parameter: str) -> list[str]:
+    """Return a parameter that is written as a list or as one line."""
+    value = entry.parameters.get(parameter)
+    return value.split() if isinstance(value, str) else [*map(str, value)] if isinstance(value, list) else []
+
+
+def dependencies_of(entry: SystemEntry) -> list[str]:
+    return [*words_of(entry, "depends_on"), *words_of(entry, "starts_after")]
+
+
+def depended_on(scenario: Scenario) -> set[str]:
+    """Return the systems for which a system that gets faults waits."""
+    return {needed for name in servers_for_faults(scenario) for needed in dependencies_of(scenario.systems[name])}
+
+
+def external_servers(scenario: Scenario) -> tuple[str, ...]:
+    names = server_names(scenario)
+    return tuple(node for system, role in roles_of(scenario).items() if role == "external" for node in names[system])
+
+
+def jobs_under_test(scenario: Scenario) -> list[str]:
+    """Return the jobs that start with the scenario's times, so that they get their faults while they run."""
+    if scenario.jobs_start == "boot":
+        return []
+    needed = {name for entry in scenario.systems.values() for name in dependencies_of(entry)}
+    return [name for name, role in roles_of(scenario).items() if role == "job" and name not in needed]
+
+
+def describe_roles(scenario: Scenario) -> str:
+    """Name the inferred roles, as in ``db: store, web: service``."""
+    inferred = (f"{name}: {role}" for name, role in roles_of(scenario).items() if not scenario.systems[name].role)
+    return ", ".join(inferred)
