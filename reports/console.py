@@ -10,6 +10,7 @@ from rich.text import Text
 
 from reports.performance import VerbPerformance, performance_by_verb
 from sim.checks.verdict import NO_CLIENTS, Verdict
+from sim.execution.known import NamedFailure, named_failures
 from sim.execution.result import Run
 from sim.output.visible import escape_invisible
 from sim.world.units import format_count, format_ns
@@ -24,7 +25,7 @@ TERMINAL_WIDTH_MIN, TERMINAL_WIDTH_MAX = 80, 160
 LINES_MAX = 25
 """The maximum number of lines without `-v`."""
 _NAME_WIDTH = 27
-_VERBS_PER_LINE = 3
+_VERBS_PER_LINE = _FURTHER_MAX = 3
 
 
 class _EscapingConsole(Console):
@@ -79,6 +80,7 @@ def show_run(out: Console, run: Run, *, saved_path: str = "", verbose: bool = Fa
     total = counts.ok + counts.fail + counts.unknown
     out.print(f"  operations  {total:,}: {counts.ok:,} ok, {counts.fail:,} fail, {counts.unknown:,} unknown")
     lines = [
+        *_exposure_lines(run),
         *_latency_lines(run, verbose),
         *_check_lines(run, verbose),
         *(Text(f"  note  {note}") for note in run.notes),
@@ -91,8 +93,30 @@ def show_run(out: Console, run: Run, *, saved_path: str = "", verbose: bool = Fa
         out.print(line)
     if not verbose and len(lines) > available:
         out.print(f"  ... {len(lines) - available + 1} more lines with -v")
+    if verbose and run.new_failures and run.expect == "pass":
+        show_known_entries(out, [failure for failure in named_failures(run) if not failure.reason])
     for line in ending:
         out.print(line)
+
+
+def show_known_entries(out: Console, failures: Sequence[NamedFailure], limit: int | None = None) -> None:
+    out.print("  To accept a failure for now, add its entry to the scenario's `known:`, with a reason:")
+    for failure in failures[:limit]:
+        out.print(Text(f"    {failure.as_entry()}"))
+    if limit is not None and len(failures) > limit:
+        out.print(f"    ... {len(failures) - limit} more with -v")
+
+
+def _exposure_lines(run: Run) -> list[Text]:
+    """Name the role of each system of real programs, and the faults that met its work."""
+    if not run.fired or not run.exposure:
+        return []
+    parts = (
+        f"{' '.join(filter(None, (one.system, one.role and f'[{one.role}]')))}: {', '.join(one.kinds) or 'none'}"
+        for one in run.exposure
+        if not one.ended_early
+    )
+    return [Text(f"  met work    {'; '.join(parts) or 'none'}")]
 
 
 def _latency_lines(run: Run, verbose: bool) -> list[Text]:
@@ -150,7 +174,10 @@ def _check_lines(run: Run, verbose: bool) -> Iterable[Text]:
     shown, idle = ([one for one in group if one.variant != NO_CLIENTS] for group in (shown, idle))
     for verdict in shown:
         yield check_line(verdict)
-        for line in verdict.because:  # further lines of explanation
+        further = [f"and {one.detail}" for one in verdict.further]
+        if not verbose and len(further) > _FURTHER_MAX:
+            further[_FURTHER_MAX:] = [f"and {len(further) - _FURTHER_MAX} more with -v"]
+        for line in (*verdict.because, *further):
             yield Text(f"          {line}")
     if passed:
         yield _line("pass", f"{len(passed)} invariant{'s' * (len(passed) > 1)}", _names(passed))
@@ -164,6 +191,9 @@ def _names(verdicts: Sequence[Verdict]) -> str:
 
 
 def check_line(verdict: Verdict) -> Text:
+    if verdict.known:
+        detail = escape_invisible(f"{verdict.detail} ({verdict.known})")
+        return Text.assemble("  ", ("known ", "yellow"), f"{_fit_name(verdict.check):<{_NAME_WIDTH}} ", detail)
     return _line(verdict.status, verdict.check, escape_invisible(verdict.detail))
 
 
@@ -189,12 +219,15 @@ def _conclusion(run: Run, saved_path: str) -> list[Text]:
     mark, style = STATUS_LABELS[run.verdict]
     mark = "PASS" if run.verdict == "pass" else mark
     is_explained = run.inconclusive or any(verdict.undecided for verdict in run.checks)  # by a line above
-    failed = ", ".join(verdict.check for verdict in run.failed) or ("" if is_explained else run.unknown_reason)
+    names = dict.fromkeys(verdict.check for verdict in run.new_failures or run.failed)
+    failed = ", ".join(names) or ("" if is_explained else run.unknown_reason)
     expected = (
         ""
         if run.expect == "pass"
         else f"   expected: {run.expect}" + (" (as expected)" if run.as_expected else " (not as expected)")
     )
+    if run.failed and not run.new_failures:
+        mark, style, expected = "KNOWN", "yellow", "   all failures are listed under `known`"
     summary = f" {failed:<{_NAME_WIDTH + 2}} fingerprint {run.fingerprint[:16]}{expected}"
     lines = [Text.assemble((f"{mark:<5}", style), summary), Text(f"  Reproduce  {run.reproduce}")]
     if saved_path and (not run.as_expected or run.verdict != "pass"):

@@ -25,9 +25,9 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
     if explanation.layer_summary:
         out.print(Text(f"  {explanation.layer_summary}"))
     if explanation.attribution is not None:
-        _show_attribution(out, explanation.attribution)
+        _show_attribution(out, explanation.attribution, explanation.origin_ns)
     elif explanation.trials is not None:
-        _show_trials(out, explanation.trials)
+        _show_trials(out, explanation.trials, explanation.origin_ns)
     if not explanation.verdict.is_of("verify") or explanation.findings is None:  # no record leads to an assertion
         out.print(f"  how it came about ({len(explanation.causal_trace)} of {explanation.events:,} events)")
         _show_causal_trace(out, explanation)
@@ -46,16 +46,16 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         out.print(Text(f"      {escape_invisible(text)}"))
 
 
-def _show_trials(out: Console, trials: FaultTrials) -> None:
-    lines = [("needed", describe_fault(fault)) for fault in trials.needed]
+def _show_trials(out: Console, trials: FaultTrials, origin_ns: int) -> None:
+    lines = [("needed", describe_fault(fault, origin_ns)) for fault in trials.needed]
     undecided = trials.undecided
     if trials.passes:
         seeds = format_count(trials.passes, "seed")
-        lines.append(("likely", f"{describe_fault(undecided[0])}; without it, no such failure in {seeds}"))
+        lines.append(("likely", f"{describe_fault(undecided[0], origin_ns)}; without it, no such failure in {seeds}"))
         undecided = undecided[1:]
     if trials.removable:
         lines.append(("not needed", f"{_ids(trials.removable)}: it fails without any one of these"))
-    lines += [("not tried", describe_fault(fault)) for fault in undecided[:_UNDECIDED_MAX]]
+    lines += [("not tried", describe_fault(fault, origin_ns)) for fault in undecided[:_UNDECIDED_MAX]]
     if undecided[_UNDECIDED_MAX:]:
         lines.append(("not tried", _ids(undecided[_UNDECIDED_MAX:])))
     for label, text in lines:
@@ -89,11 +89,11 @@ def _show_state(out: Console, trail: StateTrail) -> None:
                 out.print(Text(f"          {change.line}", "dim"))
 
 
-def _requirements(attribution: Attribution) -> list[str]:
+def _requirements(attribution: Attribution, origin_ns: int) -> list[str]:
     """Describe the faults and network conditions that together cause the failure."""
     alternatives = f", or any one of {_ids(attribution.alternatives)} in its place" if attribution.alternatives else ""
-    parts = [*map(describe_fault, attribution.needed)]
-    parts += [describe_fault(fault) + alternatives for fault in attribution.contributing]
+    parts = [describe_fault(fault, origin_ns) for fault in attribution.needed]
+    parts += [describe_fault(fault, origin_ns) + alternatives for fault in attribution.contributing]
     return (
         [*parts, *([attribution.network_description] if attribution.network_description else [])]
         if parts
@@ -101,8 +101,8 @@ def _requirements(attribution: Attribution) -> list[str]:
     )
 
 
-def _show_attribution(out: Console, attribution: Attribution) -> None:
-    for number, text in enumerate(_requirements(attribution)):
+def _show_attribution(out: Console, attribution: Attribution, origin_ns: int) -> None:
+    for number, text in enumerate(_requirements(attribution, origin_ns)):
         out.print(Text(f"  {'and' if number else 'needed':<12}{text}"))
     if irrelevant := attribution.irrelevant:
         out.print(f"  not needed  {len(irrelevant)} other{'s' * (len(irrelevant) > 1)}: {_ids(irrelevant)}")

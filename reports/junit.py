@@ -3,6 +3,7 @@
 from typing import NamedTuple
 from xml.etree import ElementTree
 
+from sim.execution.known import EXPECTED_FAILURE
 from sim.execution.result import Run
 from sim.output.visible import escape_for_xml
 
@@ -19,11 +20,16 @@ class Case(NamedTuple):
 def junit_of(run: Run) -> bytes:
     """Report unknown verdicts as skipped tests. If the run ended as its scenario expects, no test case fails.
 
+    A known failure is an expected failure.
+
     If no check shows why the run did not end as expected, a further case `expect` does.
     """
     tags = {"pass": "", "fail": "" if run.as_expected else "failure", "unknown": "skipped"}
     cases = [
-        Case(f"{check.check} seed={run.seed}", tags[check.status], check.kind, check.detail) for check in run.checks
+        Case(f"{check.check} seed={run.seed}", "skipped", EXPECTED_FAILURE, f"{check.known}: {check.detail}")
+        if check.known
+        else Case(f"{check.check} seed={run.seed}", tags[check.status], check.kind, check.detail)
+        for check in run.checks
     ]
     if not run.as_expected and not run.failed and not any(check.undecided for check in run.checks):
         tag = "skipped" if run.verdict == "unknown" else "failure"

@@ -1,6 +1,6 @@
 """Formats what `sim explain` and `sim debug` find in real programs: stories, processes and connections."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 
 from sim.explore.debugger.findings import Findings
 from sim.explore.debugger.processes import ProcessView, ThreadView
@@ -30,21 +30,21 @@ def findings_lines(findings: Findings) -> Iterator[str]:
         yield from _at_most(list(process_lines(findings.processes, brief=True)), _LINES_MAX)
 
 
-def _at_most(lines: list[str], count: int) -> list[str]:
+def _at_most(lines: list[str], count: int, kept: Container[str] = ()) -> list[str]:
+    """Leave out the middle, except for the lines in `kept`."""
     if len(lines) <= count + 1:
         return lines
-    return [
-        *lines[: count * 3 // 4],
-        f"  ... {len(lines) - count:,} lines left out; sim debug shows all",
-        *lines[-count // 4 :],
-    ]
+    middle = [line for line in lines[count * 3 // 4 : -count // 4] if line in kept]
+    left_out = f"  ... {len(lines) - count - len(middle):,} lines left out; sim debug shows all"
+    return [*lines[: count * 3 // 4], left_out, *middle, *lines[-count // 4 :]]
 
 
 def story_lines(story: Story, lines_max: int | None = None) -> Iterator[str]:
     ids = f", also known as {' and '.join(story.ids)}" if story.ids else ""
     yield f"the story of {story.value}{ids} (a port in brackets tells the connections apart)"
     lines = list(_sighting_lines(story.sightings))
-    yield from _at_most(lines, lines_max or len(lines))
+    faults = {line for line in lines if line.split()[1:2] == ["fault"]}
+    yield from _at_most(lines, lines_max or len(lines), faults)
     yield f"  {story.conclusion}"
 
 

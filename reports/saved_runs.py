@@ -21,7 +21,7 @@ from sim.checks.formats import read_history
 from sim.checks.history import History
 from sim.checks.verdict import Verdict
 from sim.execution import run_files
-from sim.execution.result import Counts, FiredFault, Run, SkippedFault, Status
+from sim.execution.result import Counts, Exposure, FiredFault, Run, SkippedFault, Status
 from sim.execution.run_files import HISTORY_FILE, RECORDING_FILE, RUN_FILE, TRACE_FILE
 from sim.explore.failure import first_failed_verdict
 from sim.explore.traces.excerpt import leading_to
@@ -96,6 +96,8 @@ class _RunFile(msgspec.Struct):
     settle_start_ns: int | None = None
     inconclusive: tuple[str, ...] | None = None
     origin_ns: int = 0
+    verify_start_ns: int | None = None
+    exposure: tuple[Exposure, ...] = ()
 
 
 def open_run(path: str | Path) -> SavedRun:
@@ -140,6 +142,8 @@ def open_run(path: str | Path) -> SavedRun:
         settle_start_ns=planned if saved.settle_start_ns is None else saved.settle_start_ns,
         inconclusive=noted if saved.inconclusive is None else saved.inconclusive,
         origin_ns=saved.origin_ns,
+        verify_start_ns=saved.verify_start_ns,
+        exposure=saved.exposure,
         folder=folder,
         outline=outline,
         versions=saved.versions,

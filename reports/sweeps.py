@@ -4,6 +4,7 @@ A point is one combination of varied scenario values. A row is the result of one
 """
 
 import shlex
+import textwrap
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import MappingProxyType
@@ -11,15 +12,16 @@ from types import MappingProxyType
 from rich.console import Console
 from rich.text import Text
 
-from reports.console import STATUS_LABELS
+from reports.console import STATUS_LABELS, show_known_entries
 from reports.tables import show_table
 from sim.explore.commands import reproduce_command, shrink_command
 from sim.explore.row import RunSummary
-from sim.explore.statistics import ConfidenceInterval, format_percent
+from sim.explore.statistics import ConfidenceInterval, format_percent, rule_of_three
 from sim.explore.sweeps.coverage_estimate import CoverageEstimate
 from sim.explore.sweeps.summary import (
     FailureGroup,
     SweepSummary,
+    format_confidence,
     format_failure_count,
     format_note,
     format_skipped,
@@ -35,6 +37,7 @@ _COMMANDS_MAX = 2  # the number of failures whose reproduce commands are printed
 _SEEDS_MAX = 10
 _SKIP_REASONS_MAX = 3
 _NOTES_MAX = 8
+_ENTRIES_MAX = 10
 
 SavedRuns = Mapping[RunSummary, Path]
 NONE_SAVED: SavedRuns = MappingProxyType({})
@@ -47,11 +50,29 @@ def show_sweep(
     out.print(Text(_head(sweep, summary), "bold"))
     for line in _summary_lines(sweep, summary, verbose):
         out.print(f"  {line}")
+    if summary.exposure and (summary.fault_counts or summary.skip_counts):
+        _show_exposure(out, summary)
     if len(sweep.spec.points) > 1:
         _show_points(out, sweep, None if verbose else _POINTS_MAX)
     if summary.failure_groups:
         show_failure_groups(out, sweep.spec.loaded, summary.failure_groups, verbose=verbose, saved=saved)
+    if summary.known.new and (verbose or summary.exposure or sweep.spec.loaded.scenario.known):
+        show_known_entries(out, [failure for failure, _ in summary.known.new], None if verbose else _ENTRIES_MAX)
     out.print(_conclusion(sweep, summary))
+
+
+def _show_exposure(out: Console, summary: SweepSummary) -> None:
+    """If no run failed, each system gets the bound that the runs which hit it can give."""
+    body = []
+    for system in summary.exposure:
+        bound = format_percent(rule_of_three(system.runs)) if system.runs and not summary.failed else "-"
+        first, *more = textwrap.wrap(system.describe(), max(40, out.width - 60), break_on_hyphens=False)
+        body += [
+            (system.system, system.role, f"{system.runs:,}", bound, first),
+            *(("", "", "", "", line) for line in more),
+        ]
+    header = ("system", "role", "runs", "bound", "faults that met its work, with their runs")
+    show_table(out, header, body, right_aligned=(2, 3))
 
 
 def _head(sweep: Sweep, summary: SweepSummary) -> str:
@@ -81,6 +102,7 @@ def _summary_lines(sweep: Sweep, summary: SweepSummary, verbose: bool) -> list[s
         lines.append(
             f"undecided   {len(group):,}: {group[0].detail} (seed{'s' * (len(seeds) > 1)} {_format_seeds(seeds)})"
         )
+    lines += [f"known       {line}" for line in summary.known.lines(summary.runs_with_verdict)]
     shown = summary.note_groups[: None if verbose else _NOTES_MAX]
     lines += [f"note        {format_note(group)}" for group in shown]
     if len(shown) < len(summary.note_groups):
@@ -196,13 +218,15 @@ def _show_commands(
 def _conclusion(sweep: Sweep, summary: SweepSummary) -> Text:
     if summary.failed:
         return Text.assemble(("FAIL", "bold red"), f"  {format_failure_count(summary)}")
-    if summary.failure_rate_upper_bound is None:
+    if not summary.runs_with_verdict:
         return Text.assemble(("??", "yellow"), "  nothing was decided")
-    bound = format_percent(summary.failure_rate_upper_bound)
     verdict, caveat = verdict_without_failures(sweep, summary)
-    title = f"  0 of {summary.runs_with_verdict:,} failed: with 95% confidence fewer than {bound} of seeds fail"
+    known = dict(summary.outcomes).get("known")
+    title = f"  0 of {summary.runs_with_verdict:,} failed" + (
+        f", apart from {known:,} with known failures" if known else ""
+    )
     label = ("PASS", "green") if verdict == "pass" else STATUS_LABELS[verdict]
-    return Text.assemble(label, f"{title} under this scenario's distribution{caveat}")
+    return Text.assemble(label, f"{title}: {format_confidence(summary)}{caveat}")
 
 
 def progress_line(progress: Progress) -> str:

@@ -124,6 +124,10 @@ class ScenarioItem(pytest.Item):
         from sim.scenario.loader import load
 
         row = run_seed(load(self.path), self.seed)
+        if row.outcome == "known":
+            pytest.xfail("; ".join(f"{failure.reason}: {failure}" for failure in row.named_failures))
+        if row.is_untested and self.config.getoption("--sim-seeds") > 1:  # the faults of other seeds may meet work
+            pytest.skip(row.detail)
         if not row.as_expected:
             raise ScenarioFailure(_format_failure(row, load(self.path).scenario.expect, self._display_path()))
 
@@ -154,6 +158,8 @@ def _format_failure(row: "RunSummary", expect: str, path: str, overrides: tuple[
         lines.append(f"  Explain    sim explain {quoted}")
         lines.append(f"  Debug      sim debug {quoted}")
         lines.append(f"  Shrink     sim shrink {quoted}")
+    if row.outcome == "violation" and expect == "pass" and row.exposure:
+        lines += [f"  To accept  known: [{one.as_entry()[2:]}]" for one in row.named_failures if not one.reason]
     return "\n".join(lines)
 
 
@@ -177,11 +183,16 @@ class SimRuns:
 
     @property
     def ok(self) -> bool:
-        """Whether every run ended as its scenario expects."""
-        return all(row.as_expected for row in self.rows)
+        """Whether every run ended as its scenario expects. Some runs may have had no fault that met any work."""
+        return not self._unexpected
+
+    @property
+    def _unexpected(self) -> list["RunSummary"]:
+        is_tested = any(row.has_verdict for row in self.rows)
+        return [row for row in self.rows if not row.as_expected and not (row.is_untested and is_tested)]
 
     def __repr__(self) -> str:
-        unexpected = [row for row in self.rows if not row.as_expected]
+        unexpected = self._unexpected
         head = f"{self.path}: {len(unexpected)} of {len(self.rows)} runs are not as expected"
         smallest: dict[object, RunSummary] = {}
         for row in unexpected:

@@ -46,6 +46,8 @@ RANKS = {
     "sim.execution.result": 4,
     "sim.execution.storms": 4,
     "sim.execution.refusals": 4,
+    "sim.execution.known": 5,
+    "sim.execution.exposure": 5,
     "sim.execution.program_phases": 5,
     "sim.execution.identity": 4,
     "sim.execution.imports": 0,

@@ -30,7 +30,7 @@ def rows(sweep: Sweep) -> "DataFrame":
     columns: dict[str, object] = {"seed": np.asarray([row.seed for row in results], dtype=np.int64)}
     for path, values in _varied(sweep).items():
         columns[path] = pd.Categorical(values, categories=list(dict.fromkeys(values)))
-    outcomes = ["pass", "violation", "unknown", "crashed", "crashed-worker"]
+    outcomes = ["pass", "violation", "unknown", "crashed", "crashed-worker", "known"]
     columns |= {
         "outcome": pd.Categorical([row.outcome for row in results], categories=outcomes),
         "kind": pd.Categorical([None if row.first_failure is None else row.first_failure.check for row in results]),

@@ -22,9 +22,9 @@ class NeededFaults:
     sentence: str = ""
 
 
-def needed_faults_of(attribution: Attribution) -> NeededFaults:
+def needed_faults_of(attribution: Attribution, origin_ns: int = 0) -> NeededFaults:
     needed, contributing = list(attribution.needed), [] if attribution.sufficient else list(attribution.contributing)
-    faults = [describe_fault(fault) for fault in (*needed, *contributing)] or [
+    faults = [describe_fault(fault, origin_ns) for fault in (*needed, *contributing)] or [
         "no fault" if attribution.network_description else "no fault at all"
     ]
     requirements = " and ".join(

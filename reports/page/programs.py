@@ -12,7 +12,7 @@ from sim.checks.verdict import Verdict
 from sim.execution.result import Run
 from sim.explore.fault_words import describe_fired
 from sim.explore.traces.log import fired_as, log_of, with_gaps_marked
-from sim.explore.traffic.story import Sighting, ceased_requests, named_value, story_of, suspected_faults
+from sim.explore.traffic.story import Blame, Sighting, ceased_requests, named_value, story_of, suspected_faults
 from sim.world.units import MS, SECOND, format_ns
 
 _LOG_LINES_MAX = 3_000
@@ -33,13 +33,14 @@ def lead_of(recording: Recording, verdict: Verdict | None, needs: NeededFaults) 
     if verdict is None or verdict.status != "fail" or verdict.involved:
         return None
     run, connections = recording.run, recording.connections
-    if not (verdict.is_of("verify") or (connections and verdict.kind == "liveness")):
+    comes_late = verdict.kind == "liveness" or verdict.is_of("test-commands")
+    if not (verdict.is_of("verify") or (connections and comes_late)):
         return None
-    story = story_of(run, connections, value) if (value := named_value(run, verdict)) else None
-    ceased = ceased_requests(run, connections)
-    suspects, needed = suspected_faults(run, story, ceased), fired_as(run, {*needs.needed, *needs.contributing})
-    if needs.known:
-        suspects = [one for one in suspects if one in needed] or needed
+    needed = fired_as(run, {*needs.needed, *needs.contributing})
+    blame = Blame(tuple(needed), tuple(one for one in run.fired if needs.known and one not in needed))
+    story = story_of(run, connections, value, blame) if (value := named_value(run, verdict)) else None
+    ceased = ceased_requests(run, connections, blame)
+    suspects = suspected_faults(run, story, ceased, blame)
     sightings = [*(story.sightings if story else ()), *(one.last for one in ceased)]
     sightings += [Sighting(one.inject_ns, "fault", describe_fired(one)) for one in suspects]
     times = [one.inject_ns for one in suspects[:1]] + ([story.last.t_ns] if story and story.last else [])
@@ -47,16 +48,21 @@ def lead_of(recording: Recording, verdict: Verdict | None, needs: NeededFaults) 
         return None
     if abs(times[0] - times[-1]) > 2 * SECOND:
         del times[1:]
+    times[:0] = [one.inject_ns for one in needed]
     margin = max(max(times) - min(times), 30 * MS) if story and story.last and times[-1] == story.last.t_ns else SECOND
     since, until = max(0, min(times) - margin), min(run.virtual_ns, max(times) + margin)
     return Lead(
         escape_and_truncate(f"The story of {value}" if story else "Faults, and requests that ceased"),
         escape_and_truncate(f"{story.conclusion[0].upper()}{story.conclusion[1:]}." if story else "", 400),
-        [_line(index, one) for index, one in enumerate(sorted(dict.fromkeys(sightings), key=lambda one: one.t_ns))][
-            :_STORY_LINES_MAX
-        ],
+        [_line(index, one) for index, one in enumerate(_shortened(sightings))],
         InitialWindow(microseconds(since), microseconds(until), microseconds(verdict.at_ns or run.virtual_ns)),
     )
+
+
+def _shortened(sightings: list[Sighting]) -> list[Sighting]:
+    """Sort by time, and cut a long story without losing its faults."""
+    in_order = sorted(dict.fromkeys(sightings), key=lambda one: one.t_ns)
+    return [one for index, one in enumerate(in_order) if index < _STORY_LINES_MAX or one.node == "fault"]
 
 
 def _line(index: int, one: Sighting) -> TraceLine:

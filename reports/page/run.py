@@ -36,12 +36,13 @@ from sim.checks.verdict import Verdict
 from sim.execution.result import Run
 from sim.explore.commands import shrink_command
 from sim.explore.traces.cross_layer_trace import layer_summary
+from sim.explore.traces.log import fired_as
 from sim.explore.traces.records import TraceRecord
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.yaml_text import Data
 from sim.scenario.yaml_writer import one_line_yaml
 from sim.world import trace as codes
-from sim.world.units import format_ns
+from sim.world.units import MS, format_ns
 
 PAYLOAD_TEXT_BYTES_MAX = 190_000
 """The size limit for the formatted fields of all messages and events together."""
@@ -118,6 +119,8 @@ def page_of(recording: Recording, needs: NeededFaults | None = None) -> str:
     if (lead := lead_of(recording, verdict, needs)) is None:
         records = causal_records(recording, verdict)
         view = initial_window(recording, verdict, records)
+        needed = fired_as(recording.run, {*needs.needed, *needs.contributing}) if recording.connections else []
+        view = replace(view, since=min([view.since, *(microseconds(max(0, one.inject_ns - MS)) for one in needed)]))
     else:
         records, view = [recording.records[line.record - 1] for line in lead.lines if line.record > 0], lead.view
     data, left_out = _run_data(recording, verdict, records, view, needs)

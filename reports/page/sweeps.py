@@ -26,6 +26,7 @@ from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.summary import (
     FailureGroup,
     SweepSummary,
+    format_confidence,
     format_note,
     format_skipped,
     summarise,
@@ -35,7 +36,7 @@ from sim.explore.sweeps.sweep import Sweep
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import load_text
 
-OUTCOMES = ("pass", "violation", "unknown", "crashed", "crashed-worker")
+OUTCOMES = ("pass", "violation", "unknown", "crashed", "crashed-worker", "known")
 CELLS_MAX = 60_000
 
 
@@ -124,7 +125,7 @@ def sweep_page(sweep: Sweep) -> str:
         ),
         name=escape_and_truncate(loaded.scenario.name),
         about=escape_and_truncate(loaded.scenario.about, 600),
-        verdict="fail" if summary.failed else "unknown" if summary.failure_rate_upper_bound is None else verdict,
+        verdict="fail" if summary.failed else verdict if summary.runs_with_verdict else "unknown",
         sentence=_headline(summary, gaps, escape_and_truncate(caveat, 400)),
         expected="" if loaded.scenario.expect == "pass" else escape_and_truncate(loaded.scenario.expect, 80),
         kinds=data.kinds,
@@ -264,11 +265,11 @@ def _headline(summary: SweepSummary, gaps: Sequence[DetectionTime], caveat: str)
         ways = f"{len(summary.failure_groups)} ways" if len(summary.failure_groups) != 1 else "one way"
         failed = f"{summary.failed:,} of {summary.runs_with_verdict:,} runs failed"
         return f"{failed}: {share} (95% CI {bounds}), in {ways}.{wait}"
-    if summary.failure_rate_upper_bound is None:
+    if not summary.runs_with_verdict:
         return "Nothing was decided."
-    bound = format_percent(summary.failure_rate_upper_bound)
-    confidence = f"with 95% confidence fewer than {bound} of seeds do"
-    return f"None of {summary.runs_with_verdict:,} runs failed: {confidence}{caveat}."
+    confidence = escape_and_truncate(format_confidence(summary), 600)
+    how = " in a new way" if summary.known.listed else ""
+    return f"None of {summary.runs_with_verdict:,} runs failed{how}: {confidence}{caveat}."
 
 
 def _headline_numbers(sweep: Sweep, summary: SweepSummary) -> list[LabelledValue]:
@@ -291,6 +292,17 @@ def _coverage_facts(summary: SweepSummary) -> list[LabelledValue]:
     skipped = format_skipped(summary) if summary.skip_counts else "none"
     return [
         LabelledValue("faults that fired", escape_and_truncate(fired or "none", 600)),
+        *(
+            LabelledValue(
+                escape_and_truncate(f"met the work of {system.system}", 100),
+                escape_and_truncate(f"{system.describe()}{system.role and f'; role: {system.role}'}", 600),
+            )
+            for system in summary.exposure
+        ),
+        *(
+            LabelledValue("known", escape_and_truncate(line, 600))
+            for line in summary.known.lines(summary.runs_with_verdict)
+        ),
         LabelledValue("faults that were skipped", escape_and_truncate(skipped, 600)),
         LabelledValue("faults that never fired", escape_and_truncate(", ".join(summary.never_fired) or "none", 600)),
         LabelledValue(

@@ -41,6 +41,12 @@ class Verdict:
     """Earlier names of the check. `check` compares equal to each of them."""
     excused: int = 0
     """The number of cases that would have been violations, had no fault explained them."""
+    identity: str = ""
+    """What a scenario's `known` calls this failure: one assertion, test or error message. The default is `variant`."""
+    further: "tuple[Verdict, ...]" = ()
+    """The check's later failures in this run that have other identities."""
+    known: str = ""
+    """The reason that the scenario gives for this failure under `known`, if it lists the failure."""
 
     def __post_init__(self) -> None:
         if self.aliases:

@@ -6,6 +6,7 @@ from pathlib import Path
 from sim.commands import output
 from sim.explore.commands import reproduce_command, shrink_command
 from sim.explore.row import RunSummary
+from sim.explore.sweeps.known import KnownSummary
 from sim.explore.sweeps.summary import FailureGroup
 from sim.scenario.loader import LoadedScenario
 
@@ -35,4 +36,12 @@ def failures_as_json(
             "artefact": str(saved[failure.example_run]) if failure.example_run in saved else None,
         }
         for failure in groups
+    ]
+
+
+def known_as_json(known: KnownSummary) -> list[output.KnownFailure]:
+    counts = (*known.listed, *((failure, 0) for failure in known.absent), *known.new)
+    return [
+        {"check": failure.check, "failure": failure.failure, "reason": failure.reason or None, "count": count}
+        for failure, count in counts
     ]

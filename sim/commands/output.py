@@ -91,6 +91,10 @@ class CheckVerdict(TypedDict):
     """A stable name for the way in which the check failed."""
     excused: NotRequired[int]
     """The number of cases that would have been violations, had no fault explained them."""
+    identity: NotRequired[str]
+    """The assertion, test or error message that failed, if `variant` does not name it."""
+    known: NotRequired[str]
+    """The reason with which the scenario lists this failure under `known`, or else empty."""
 
 
 class Skipped(TypedDict):
@@ -237,6 +241,24 @@ class NotedRuns(TypedDict):
     seeds: list[int]
 
 
+class SystemExposure(TypedDict):
+    """The number of runs in which a fault met the work of a system, in all and by kind of fault."""
+
+    system: str
+    role: str
+    runs: int
+    kinds: dict[str, int]
+
+
+class KnownFailure(TypedDict):
+    """An entry of `known`, with its number of runs. A failure that the scenario does not list has no `reason`."""
+
+    check: str
+    failure: str
+    reason: str | None
+    count: int
+
+
 class Sweep(TypedDict):
     """`sim sweep`. `results` is the path of the sqlite file."""
 
@@ -258,6 +280,8 @@ class Sweep(TypedDict):
     skipped: NotRequired[list[SkippedFaults]]
     undecided: NotRequired[list[UnknownRuns]]
     run_notes: NotRequired[list[NotedRuns]]
+    exposure: NotRequired[list[SystemExposure]]
+    known: NotRequired[list[KnownFailure]]
     never_fired: list[str]
     never_reached: list[str]
     cpu_s: float

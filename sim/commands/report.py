@@ -80,7 +80,8 @@ def _needed_faults(name: str, recording: Recording) -> NeededFaults:
         explanation = report_worker_errors(lambda: explain(loaded, seed, budget=ShrinkBudget(runs=300, seconds=120.0)))
     except (NothingToShrink, NotReproducible) as error:
         raise UsageError(str(error), status.CRASHED) from None
-    return NeededFaults() if explanation.attribution is None else needed_faults_of(explanation.attribution)
+    attribution = explanation.attribution
+    return NeededFaults() if attribution is None else needed_faults_of(attribution, explanation.origin_ns)
 
 
 def _first_bytes(path: Path) -> bytes:

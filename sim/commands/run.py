@@ -103,7 +103,8 @@ def _annotations(result: Run, file: str) -> list[Annotation]:
     # An idle check had nothing to judge in this run.
     undecided = [verdict for verdict in result.checks if verdict.status != "pass" and not verdict.idle]
     annotations = [
-        Annotation(file, verdict.check, verdict.detail, result.reproduce) for verdict in result.failed or undecided
+        Annotation(file, verdict.check, verdict.detail, result.reproduce)
+        for verdict in result.new_failures or undecided
     ]
     return annotations or [Annotation(file, "expect", unmet_expectation(result), result.reproduce)]
 

@@ -10,7 +10,7 @@ from reports.github_actions import Annotation, annotate
 from reports.progress import ProgressLine
 from reports.sweeps import progress_line
 from sim.commands import common, output, sensitivity
-from sim.commands.failures import failures_as_json
+from sim.commands.failures import failures_as_json, known_as_json
 from sim.commands.output import print_json
 from sim.commands.saving import save_failures
 from sim.commands.usage import UsageError
@@ -173,6 +173,11 @@ def _as_json(result: Sweep, summary: SweepSummary, saved: Mapping[RunSummary, Pa
             for group in summary.unknown_runs
         ],
         "run_notes": [{"note": one.note, "count": one.count, "seeds": list(one.seeds)} for one in summary.note_groups],
+        "exposure": [
+            {"system": one.system, "role": one.role, "runs": one.runs, "kinds": dict(one.kinds)}
+            for one in summary.exposure
+        ],
+        "known": known_as_json(summary.known),
         "never_fired": list(summary.never_fired),
         "never_reached": list(summary.never_reached),
         "notes": list(result.notes),

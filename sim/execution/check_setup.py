@@ -150,6 +150,6 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
 def _of_tests(scenario: Scenario, nodes: frozenset[str]) -> list[BoundCheck]:
     if scenario.tests is None:
         return []
-    from sim.programs.promises.composer import CommandsSucceed  # a run of models does not load it
+    from sim.programs.promises.command_check import CommandsSucceed  # a run of models does not load it
 
     return [BoundCheck(CommandsSucceed(), nodes, from_model=False)]

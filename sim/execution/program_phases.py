@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import Verdict
-from sim.execution.result import Run, meets_expectation, worst_status
+from sim.execution.result import Run, with_checks
 from sim.model import System
 from sim.scenario.deployment import driver_name
 from sim.scenario.planned import PlannedFault
@@ -77,7 +77,8 @@ class ProgramPhases:
         from sim.programs.promises.composer import CannotTest, Composer, Options, Planned
 
         options = Options(
-            tests.folder, tests.template, tests.singleton, driver_name(self._scenario), tests.parallel, tests.every,
+            folder=tests.folder, template=tests.template, singleton=tests.singleton, driver=driver_name(self._scenario),
+            parallel=tests.parallel, every_ns=tests.every, may_fail_under_faults=tests.must_pass == "after-faults",
             awaits_setup=tests.wait_for == "setup_complete" or not (tests.wait_for or tests.singleton),
             listed=None if tests.commands is None else [Planned(one.run, one.node, one.at) for one in tests.commands],
         )  # fmt: skip
@@ -103,13 +104,54 @@ class ProgramPhases:
             for one in (self._composer.started if self._composer else ())
         )
 
+    def with_control_of_tests(
+        self, run: Run, without_faults: Callable[[], AbstractContextManager["ProgramPhases"]]
+    ) -> Run:
+        """Check a failure of tests that have run several times, by running them twice in a world without faults.
+
+        A test that fails there only the second time cannot be repeated, and says nothing about the faults.
+        """
+        tests, failed = self._scenario.tests, [one for one in run.new_failures if one.is_of("test-commands")]
+        if tests is None or tests.must_pass != "after-faults" or not (failed and run.fired and self._composer):
+            return run
+        with without_faults() as calm:
+            first, second = calm._failures_of_two_runs()
+        spoilt = [name for name in second if name not in first] if self._composer.started else []
+        kept = []
+        for verdict in (one for top in failed for one in (top, *top.further) if one.identity not in spoilt):
+            how = "fails without faults too" if verdict.identity in first else "passes twice in a run without faults"
+            kept.append(replace(verdict, further=(), because=(*verdict.because, f"it {how}")))
+        advice = "let it clean up before it starts, or write `tests: {must_pass: always}`"
+        note = f"without any fault, a second run of the tests fails ({'; '.join(spoilt)}); {advice}"
+        outcome = replace(kept[0], further=tuple(kept[1:])) if kept else Verdict(failed[0].check, "unknown", note)
+        checks = tuple(outcome if one is failed[0] else one for one in run.checks if one not in failed[1:])
+        run = replace(run, notes=(*run.notes, note)) if kept and spoilt else run
+        return with_checks(run, checks)
+
+    def _failures_of_two_runs(self) -> tuple[list[str], list[str]]:
+        """Run the singleton twice in this new world, and return the identities of the failures of each run."""
+        from sim.programs.promises.command_check import CommandsSucceed
+
+        check = CommandsSucceed()
+        found: list[list[str]] = [[], []]
+        self._world.subscribe(check.watches, check.observe)
+        with suppress(OutOfEvents, NeverReady):
+            self._boot()
+            assert self._composer is not None
+            for failures in found:
+                self._world.run_steps(
+                    self._composer.run_singleton(self._scenario.limits.verify), self._scenario.limits.events
+                )
+                failures += check.take_failures()
+        return found[0], found[1]
+
     # Recovery.
 
     def _recovery(self, faults: Sequence[FaultSpan], limit_ns: int) -> "Recovery":
         from sim.programs.promises.recovery import Recovery
 
         scripts = {system.name: system.scripts for system in self._judged}
-        return Recovery(self._world, scripts, faults, limit_ns)
+        return Recovery(self._world, scripts, faults, limit_ns, backs_off=self._scenario.recovery.back_off)
 
     def recover(
         self,
@@ -190,23 +232,17 @@ class ProgramPhases:
         run = replace(run, notes=(*run.notes, *(note for _, note in notes)), warnings=(*run.warnings, *notes))
         if self._verdict is None or not judged:
             return run
-        checks = (*run.checks, doubt(self._verdict))
-        status = worst_status((*checks, *(Verdict("run", "unknown", reason) for reason in run.inconclusive)))
+        run = with_checks(run, (*run.checks, doubt(self._verdict)))
         return replace(
             run,
-            checks=checks,
-            verdict=status,
-            as_expected=meets_expectation(run.expect, status, checks),
+            is_untested=run.is_untested and not self.has_found_something,
             model_check_names=(*run.model_check_names, self._verdict.check),
         )
 
     # Runs that have tested nothing.
 
-    def why_untested(self, history: History, faults: Sequence[FaultSpan], verdicts: Sequence[Verdict]) -> Iterator[str]:
+    def why_untested(self, history: History, verdicts: Sequence[Verdict]) -> Iterator[str]:
         """Yield the reasons why these verdicts would be too easy a pass."""
-        if self.has_found_something or any(verdict.status == "fail" for verdict in verdicts):
-            return
-        yield from _without_overlap(history, faults, self._scenario.count_from)
         for system in () if any(verdict.undecided for verdict in verdicts) else self._judged:
             yield from _without_writes(history.of_clients(frozenset(system.factories)))
 
@@ -221,14 +257,3 @@ def _without_writes(history: History) -> Iterator[str]:
     if writes and not any(op.outcome == "ok" for op in writes):
         verbs = " or ".join(dict.fromkeys(op.f for op in writes))
         yield f"no {verbs} succeeded in {format_count(len(writes), 'call')}, so there was nothing to lose"
-
-
-def _without_overlap(history: History, faults: Sequence[FaultSpan], count_from: str) -> Iterator[str]:
-    """Yield a reason if all faults were over before the clients began."""
-    ends = [fault.until_ns for fault in faults if not (fault.impact and fault.impact.is_permanent)]
-    first_ns = min((op.call_ns for op in history), default=None)
-    if faults and first_ns is not None and len(ends) == len(faults) and all(end and end < first_ns for end in ends):
-        advice = "let them come later, or raise the workload's `rate`"
-        if count_from == "boot":
-            advice = "with `count_from: ready`, as in version 2, they wait until all systems are ready"
-        yield f"all faults had ended before the first operation, at {format_ns(first_ns)}; {advice}"

@@ -1,9 +1,9 @@
 """The immutable result of one simulation run: its verdict, faults, history and counters."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from importlib import import_module
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from sim.checks.history import History
 from sim.checks.verdict import Verdict
@@ -43,6 +43,17 @@ class SkippedFault:
     reason: str
 
 
+class Exposure(NamedTuple):
+    """The kinds of fault that hit a system of real programs while it had work in progress."""
+
+    system: str
+    role: str
+    """Its role, such as ``store`` or ``store (inferred)``. It is empty for the row of the clients."""
+    kinds: tuple[str, ...]
+    ended_early: bool = False
+    """Whether it is a job that had ended before the faults began."""
+
+
 @dataclass(frozen=True)
 class Counts:
     """The counters of a run. Message counts include duplicates."""
@@ -69,7 +80,7 @@ class Run:
     verdict: Status
     """The worst status among `checks`."""
     as_expected: bool
-    """Whether the outcome matches the scenario's `expect`."""
+    """Whether the outcome matches the scenario's `expect`, or all failures are listed under `known`."""
     expect: str
     fingerprint: str
     """A hash of the whole trace, as 32 hex digits."""
@@ -112,6 +123,12 @@ class Run:
     """The test commands that were started, as entries of `tests.commands`."""
     host_files: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     """What Linux programs have read of the host, in order: the real path for each path on a node."""
+    exposure: tuple[Exposure, ...] = field(default=(), repr=False, compare=False)
+    """For a run of real programs, the faults that met the work of each system."""
+    is_untested: bool = field(default=False, repr=False, compare=False)
+    """Whether the verdict is unknown only because no random fault met any work."""
+    verify_start_ns: int | None = field(default=None, repr=False, compare=False)
+    """When `verify` or the closing test commands began."""
 
     def __repr__(self) -> str:
         return f"<Run {self.scenario} seed {self.seed}: {self.verdict}, fingerprint {self.fingerprint[:16]}>"
@@ -125,6 +142,11 @@ class Run:
     def failed(self) -> tuple[Verdict, ...]:
         """The checks that found a violation, in the order in which they are listed."""
         return tuple(check for check in self.checks if check.status == "fail")
+
+    @property
+    def new_failures(self) -> tuple[Verdict, ...]:
+        """Those of `failed` that the scenario does not list under `known`."""
+        return tuple(check for check in self.failed if not check.known)
 
     @property
     def systems(self) -> Mapping[str, SystemEntry]:
@@ -188,6 +210,12 @@ def worst_status(verdicts: tuple[Verdict, ...]) -> Status:
     Checks that had nothing to examine (`idle`) are ignored. If none remain, the status is unknown.
     """
     return max((result.status for result in verdicts if not result.idle), key=_SEVERITY.__getitem__, default="unknown")
+
+
+def with_checks(run: Run, checks: tuple[Verdict, ...]) -> Run:
+    """Return the result with other verdicts of its checks, and the overall verdict that follows from them."""
+    status = worst_status((*checks, *(Verdict("run", "unknown", reason) for reason in run.inconclusive)))
+    return replace(run, checks=checks, verdict=status, as_expected=meets_expectation(run.expect, status, checks))
 
 
 def meets_expectation(expect: str, verdict: Status, verdicts: tuple[Verdict, ...]) -> bool:

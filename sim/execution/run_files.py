@@ -181,6 +181,8 @@ def save(run: Run, loaded: LoadedScenario, folder: Path, recording: bytes | None
         "model_checks": list(run.model_check_names),
         "settle_start_ns": run.settle_start_ns,
         "origin_ns": run.origin_ns,
+        "verify_start_ns": run.verify_start_ns,
+        "exposure": run.exposure,
         "inconclusive": list(run.inconclusive),
         "files": {name: _digest(data) for name, data in data_files.items() if data is not None},
         **source_versions(loaded),

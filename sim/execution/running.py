@@ -16,7 +16,7 @@ from dataclasses import replace
 from functools import partial
 from operator import index
 from pathlib import Path
-from typing import SupportsIndex
+from typing import TYPE_CHECKING, SupportsIndex
 
 from sim.checks.check import RunRecord
 from sim.checks.history import History
@@ -24,6 +24,8 @@ from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import NO_CLIENTS, Verdict
 from sim.execution.check_setup import make_checks
 from sim.execution.deploy import Deployment, build_world, deploy, roster, without_spared
+from sim.execution.exposure import FaultExposure
+from sim.execution.known import with_known
 from sim.execution.program_phases import NeverReady, ProgramPhases
 from sim.execution.refusals import Refusals
 from sim.execution.result import Counts, FiredFault, Run, SkippedFault, meets_expectation, worst_status
@@ -34,7 +36,7 @@ from sim.scenario.fault_injector import FaultInjector, Fired
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
 from sim.scenario.plan import draw_plan
-from sim.scenario.roles import external_servers
+from sim.scenario.roles import doubtful_roles, external_servers
 from sim.scenario.schema import Scenario
 from sim.scenario.swarm import drawn_parameters, format_parameters, with_parameters
 from sim.scenario.user_modules import add_import_paths
@@ -48,6 +50,9 @@ from sim.world.own_names import top_package
 from sim.world.printing import captured_output
 from sim.world.script import Step
 from sim.world.units import MS, format_ns
+
+if TYPE_CHECKING:
+    from sim.programs.work import WorkWatch
 
 _real_clock = time.perf_counter  # saved here, because `guarded` replaces the real clocks during a run
 _LAST_TIE = 2**64 - 1
@@ -110,8 +115,10 @@ class Running:
         self._checks_enabled = checks_enabled
         self.at_end: Callable[[], None] = lambda: None
         """Is called when the run has reached the end that its result describes. The world may run on after that."""
-        has_programs = any(item.system.runs_programs for item in self._deployments)
+        self.has_programs = has_programs = any(item.system.runs_programs for item in self._deployments)
         self._storm_watch = StormWatch(self.world, scenario.limits.storm if has_programs else None)
+        self._work_watch = self._watch_work() if has_programs else None
+        self._verify_start_ns: int | None = None
         self._has_booted = self._has_begun = False
         self._fingerprint, self._sealed_at = "", -1
         self._refusals = Refusals(self.world, scenario.accept_refusals)
@@ -125,6 +132,11 @@ class Running:
         self._injector = FaultInjector(self.world, self._plan, targets, self._settle_start_ns, external)
         systems = [item.system for item in self._deployments if item.system.runs_programs]
         self._programs = ProgramPhases(self.world, self.scenario, systems, self.seed) if systems else None
+
+    def _watch_work(self) -> "WorkWatch":
+        from sim.programs.work import WorkWatch  # a run of models does not load it
+
+        return WorkWatch(self.world, is_driven=bool(self._roster.clients) or self.scenario.tests is not None)
 
     def _choose(self, loaded: LoadedScenario, seed: int) -> Scenario:
         self._started_s = _real_clock()
@@ -201,7 +213,7 @@ class Running:
             with infrequent_gc(), ExitStack() as stack:
                 if before_close is not None:
                     stack.callback(before_close)
-                result = self._execute(after_instant)
+                result = with_known(self._execute(after_instant), self.scenario.known)
         except BaseException:
             with suppress(Exception):  # report the original exception
                 self.world.close()
@@ -222,7 +234,8 @@ class Running:
             limit_message = self._within_limits(self._recover)
             if limit_message or programs.has_found_something:
                 result = self._conclude(limit_message)
-        return programs.with_recovery(result, judged=self._checks_enabled, doubt=self._refusals.doubt)
+        result = programs.with_recovery(result, judged=self._checks_enabled, doubt=self._refusals.doubt)
+        return programs.with_control_of_tests(with_known(result, self.scenario.known), self._without_faults)
 
     def _within_limits(self, action: Callable[[], None]) -> str:
         """Return a message if the action hits a limit, and otherwise an empty string."""
@@ -246,6 +259,7 @@ class Running:
         world.in_epilogue = True
         if scenario.recovery.wait == "before-verify":
             self._recover()
+        self._verify_start_ns = world.now
         with self._simulating():
             world.run_epilogues(scenario.limits.events)
 
@@ -336,7 +350,8 @@ class Running:
             self._programs.note_readiness()
         history = History.from_log(world.operations.rows, _fault_times(injector.fired))
         verdicts = self._verdicts(history)
-        inconclusive = self._why_inconclusive(limit_message, history, verdicts)
+        exposure = self._exposure()
+        inconclusive, is_untested = self._why_inconclusive(limit_message, history, verdicts, exposure)
         warnings = [*self._refusals.notes(), *world.notes.items(), *((note, note) for note in self._loaded.notes)]
         unhelpful = [*self._never_acted_notes(), *(note for bound in self._checks for note in bound.check.run_notes)]
         unhelpful += self._idle_option_notes()
@@ -381,6 +396,9 @@ class Running:
             inconclusive=inconclusive,
             test_commands=self._programs.test_commands() if self._programs else (),
             host_files=dict(world.host_files),
+            exposure=() if exposure is None else exposure.by_system(),
+            is_untested=is_untested,
+            verify_start_ns=self._verify_start_ns,
             origin_ns=world.origin if self._has_begun else 0,
             warnings=(
                 *((kind, note) for kind, note in warnings if kind != "binaries"),
@@ -389,11 +407,28 @@ class Running:
             ),
         )
 
-    def _why_inconclusive(self, limit_message: str, history: History, verdicts: Sequence[Verdict]) -> tuple[str, ...]:
+    def _exposure(self) -> FaultExposure | None:
+        if self._work_watch is None or not self._has_begun:
+            return None
+        systems = (item.system for item in self._deployments)
+        unobserved = [name for system in systems if not system.must_recover for name in system.servers]
+        fired, spans = self._injector.fired, self._fault_spans()
+        return FaultExposure(self.world, self.scenario, self._work_watch, unobserved, fired, spans)
+
+    def _why_inconclusive(
+        self, limit_message: str, history: History, verdicts: Sequence[Verdict], exposure: FaultExposure | None
+    ) -> tuple[tuple[str, ...], bool]:
+        """Return why the run cannot pass, and whether the only reason is that its random faults met no work."""
         reasons = (*filter(None, [limit_message]), *(self._no_fault_note() if self._has_begun else ()))
-        if self._programs is None or reasons:
-            return reasons
-        return tuple(self._programs.why_untested(history, self._fault_spans(), verdicts))
+        if self._programs is None or exposure is None or limit_message:
+            return reasons, False
+        if self._programs.has_found_something or any(verdict.status == "fail" for verdict in verdicts):
+            return reasons, False
+        missed = reasons or tuple(exposure.why_untested(history))
+        others = () if reasons else tuple(self._programs.why_untested(history, verdicts))
+        is_drawn = self.scenario.nemesis is not None and exposure.has_only_drawn_faults
+        is_all_else_well = not others and not any(verdict.undecided for verdict in verdicts)
+        return (*missed, *others), bool(missed) and is_drawn and is_all_else_well
 
     def _verdicts(self, history: History) -> tuple[Verdict, ...]:
         records = {nodes: self._record(history, nodes) for nodes in {check.nodes for check in self._checks}}
@@ -478,6 +513,8 @@ class Running:
         aims = (entry.when.aim for entry in scenario.faults)
         if self._programs is None and any(aim and (aim.step or aim.calls) for aim in aims):
             yield "only real programs have the `step` or `calls` of an `aim`, so its fault waited for all of `within`"
+        if self._programs is not None and (note := doubtful_roles(scenario)):
+            yield note
         if any(phase.at >= scenario.duration for entry in scenario.workload for phase in entry.phases):
             yield "a phase of the workload begins after the run's `duration`"
 

@@ -36,6 +36,7 @@ from sim.explore.traces.divergence import Divergence, first_divergence, recorded
 from sim.explore.traces.layers import LayerView, layer_view_of
 from sim.explore.traces.log import LogLine, fired_as, log_excerpt
 from sim.explore.traces.records import TraceRecord
+from sim.explore.traffic.story import Blame
 from sim.explore.workers.pool import open_pool
 from sim.output.card import STATUS_LABELS, html_table
 from sim.scenario.choices import with_seed_choices
@@ -82,6 +83,12 @@ class Explanation:
     """What was known of the faults when the budget ran out."""
     findings: Findings | None = None
     """What happened between and inside real programs."""
+    origin_ns: int = 0
+    """The time of the run from which the scenario's times count, and so those in `attribution`."""
+
+    def describe_fault(self, entry: YamlMapping) -> str:
+        """Describe a fault of `attribution` or `trials`, on the same clock as everything else."""
+        return describe_fault(entry, self.origin_ns)
 
     def describe(self, record: TraceRecord) -> str:
         """Describe a record, without its time."""
@@ -95,11 +102,11 @@ class Explanation:
         attribution = self.attribution
         needed = () if attribution is None else (*attribution.needed, *attribution.contributing)
         network = "" if attribution is None else attribution.network_description
-        notes = [f"needed: {text}" for text in (*map(describe_fault, needed), network) if text] or [
+        notes = [f"needed: {text}" for text in (*map(self.describe_fault, needed), network) if text] or [
             "needed: no fault at all"
         ]
         if self.trials is not None:
-            notes = [f"needed: {describe_fault(fault)}" for fault in self.trials.needed]
+            notes = [f"needed: {self.describe_fault(fault)}" for fault in self.trials.needed]
             notes.append(f"the budget ran out with {format_count(len(self.trials.undecided), 'fault')} undecided")
         if self.findings is not None and (story := self.findings.story) is not None:
             notes += [f"{format_ns(one.t_ns)}  {one.node}  {one.text}  {one.code}" for one in story.sightings]
@@ -176,8 +183,10 @@ def explain(
     layer_view = layer_view_of(with_seed_choices(loaded, seed).scenario, seed)
     trace = tuple(causal_trace_of(records, verdict, layer_view))
     summary = "" if layer_view is None or result is None else layer_summary(result, verdict, trace, layer_view)
-    if result is not None and attribution is not None:
-        suspects = fired_as(result, {fault["id"] for fault in (*attribution.needed, *attribution.contributing)})
+    if result is not None and (blame := _blame(result, attribution, trials)) != Blame():
+        on_progress("looking into the nodes")
+        findings = findings and findings_of(timeline, follow, blame)
+        suspects = [*blame.needed, *(fault for fault in suspects if blame.is_undecided(fault))]
     return Explanation(
         seed=seed,
         kind=kind,
@@ -193,7 +202,17 @@ def explain(
         state=state,
         trials=trials if attribution is None else None,
         findings=findings,
+        origin_ns=0 if result is None else result.origin_ns,
     )
+
+
+def _blame(result: Run, attribution: Attribution | None, trials: FaultTrials) -> Blame:
+    """Return what the reruns have shown about the faults that fired."""
+    needed = trials.needed if attribution is None else (*attribution.needed, *attribution.contributing)
+    fired = fired_as(result, {fault["id"] for fault in needed})
+    if attribution is None:
+        return Blame(tuple(fired), tuple(fired_as(result, {fault["id"] for fault in trials.removable})))
+    return Blame(tuple(fired), tuple(fault for fault in result.fired if fault not in fired))
 
 
 def _failure_of_seed(loaded: LoadedScenario, seed: int, check: str | None) -> tuple[FailureKind, Verdict, Timeline]:

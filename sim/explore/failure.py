@@ -6,25 +6,19 @@ nodes, times and values. An exception in the model is classified by its type and
 traceback.
 """
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePath
 
 from sim.checks.verdict import Verdict
 from sim.execution.result import Run
+from sim.output.error_text import with_placeholders as with_placeholders
 from sim.world.crash_site import CrashSite
 
 CRASH_CHECK = "crash"
 """The check name under which an exception in the model is reported."""
 DEAD_WORKER_CHECK = "worker"
 """The check name under which the death of a worker process is reported."""
-
-_QUOTED = re.compile(r"'(?:[^'\\]|\\.)*'|\"(?:[^\"\\]|\\.)*\"")
-_TIME = re.compile(r"\b\d+(?:\.\d+)?(?:ns|us|ms|s)\b")
-_DIGEST = re.compile(r"\b(?=[0-9a-f]*\d)[0-9a-f]{6,}\b|\b(?:None|nothing)\b")
-_NUMBER = re.compile(r"\b\d[\d,]*(?:\.\d+)?\b")
-_REPEATED_PLACEHOLDER = re.compile(r"\b(NODE|VALUE|N)(?:(?:, | and )\1\b)+")
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -48,17 +42,23 @@ class FailureKind:
 
 
 def failures_of(run: Run) -> tuple[FailureKind, ...]:
-    """Return a run's distinct kinds of failure: first the kind that the scenario expects, then the rest by time."""
+    """Return a run's distinct kinds of failure: first the kind that the scenario expects, then the rest by time.
+
+    Those that the scenario lists under `known` count only if there are no others.
+    """
     nodes = (*run.servers, *run.clients)
-    expected = run.expect.removeprefix("violates ")
-    failed = sorted(run.failed, key=lambda verdict: (not verdict.is_of(expected), _time_key(verdict)))
+    failed = (one for verdict in _in_order(run) for one in (verdict, *verdict.further))
     return tuple(dict.fromkeys(_kind(verdict, nodes) for verdict in failed))
 
 
 def first_failed_verdict(run: Run) -> Verdict | None:
     """Return the verdict of the failure that `failures_of` lists first."""
+    return next(iter(_in_order(run)), None)
+
+
+def _in_order(run: Run) -> list[Verdict]:
     expected = run.expect.removeprefix("violates ")
-    return min(run.failed, key=lambda verdict: (not verdict.is_of(expected), _time_key(verdict)), default=None)
+    return sorted(run.new_failures or run.failed, key=lambda verdict: (not verdict.is_of(expected), _time_key(verdict)))
 
 
 def _time_key(verdict: Verdict) -> tuple[bool, int]:
@@ -80,16 +80,3 @@ def failure_of_crash(site: CrashSite) -> FailureKind:
     location, _, rest = site.frames[-1].partition(" in ")
     file = PurePath(location.rpartition(":")[0]).name
     return FailureKind(CRASH_CHECK, error, f"{error} in {file}, {rest.partition(':')[0]}")
-
-
-def with_placeholders(detail: str, nodes: Sequence[str]) -> str:
-    """Replace the parts that vary between runs, as in ``NODE at TIME had voted for NODE in term N``."""
-    text = _QUOTED.sub("VALUE", detail)
-    if nodes:
-        longest_first = sorted(nodes, key=len, reverse=True)
-        names = "|".join(re.escape(name) for name in longest_first)
-        text = re.sub(rf"(?<![\w/.-])(?:{names})(?![\w/-])", "NODE", text)
-    text = _TIME.sub("TIME", text)
-    text = _DIGEST.sub("VALUE", text)
-    text = _NUMBER.sub("N", text)
-    return _REPEATED_PLACEHOLDER.sub(r"\1", text)

@@ -9,13 +9,16 @@ from sim.execution.result import FiredFault
 from sim.explore.case import YamlMapping, fault_kind_of
 from sim.explore.traces.records import TraceRecord
 from sim.world import trace as codes
+from sim.world.quantities import DURATION
 from sim.world.units import format_ns
 
 _NANOSECONDS = re.compile(r"\b(\d+)ns\b")
 
 
-def describe_fault(entry: YamlMapping) -> str:
-    """The fault's id comes last, in brackets."""
+def describe_fault(entry: YamlMapping, origin_ns: int = 0) -> str:
+    """The fault's id comes last, in brackets. With the run's `origin_ns`, its time is that of the run's logs."""
+    if origin_ns and "at" in entry:
+        entry = {**entry, "at": f"{origin_ns + DURATION.parse(entry['at'])}ns"}
     kind = fault_kind_of(entry)
     options = dict(entry[kind]) if isinstance(entry[kind], dict) else {"with": entry[kind]} if entry[kind] else {}
     words = [kind]

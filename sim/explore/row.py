@@ -7,7 +7,8 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Literal
 
-from sim.execution.result import Run
+from sim.execution.known import NamedFailure, named_failures
+from sim.execution.result import Exposure, Run
 from sim.explore.failure import (
     CRASH_CHECK,
     DEAD_WORKER_CHECK,
@@ -18,7 +19,8 @@ from sim.explore.failure import (
 )
 from sim.world.crash_site import CrashSite
 
-Outcome = Literal["pass", "violation", "unknown", "crashed", "crashed-worker"]
+Outcome = Literal["pass", "violation", "unknown", "crashed", "crashed-worker", "known"]
+"""A run is `known` if it has failed only in ways that its scenario lists under `known`."""
 
 _OUTCOMES: dict[str, Outcome] = {"pass": "pass", "fail": "violation", "unknown": "unknown"}
 
@@ -76,6 +78,12 @@ class RunSummary:
     """(feature, time since the origin) of the first time that the run did each thing. It is not saved."""
     cannot_run: bool = False
     """Whether a real program could not run, before any fault. It is not saved."""
+    named_failures: tuple[NamedFailure, ...] = ()
+    """All failures as `known` names them. Unlike `failures`, this includes those that the scenario lists."""
+    exposure: tuple[Exposure, ...] = ()
+    """For a run of real programs, the faults that met the work of each system."""
+    is_untested: bool = False
+    """Whether the outcome is unknown only because no fault met any work, which another seed's faults may do."""
 
     @property
     def failed(self) -> bool:
@@ -108,7 +116,7 @@ def summarise_run(
     input_order_hash: str = "",
 ) -> RunSummary:
     """Summarise a run that was scheduled to end at `end_ns`."""
-    first = first_failed_verdict(run)
+    first, is_known = first_failed_verdict(run), bool(run.failed) and not run.new_failures
     counts = run.counts
     skips = Counter((fault.kind, fault.reason) for fault in run.skipped)
     kinds: dict[str, int] = {}
@@ -121,9 +129,9 @@ def summarise_run(
     return RunSummary(
         varied_overrides=varied_overrides,
         seed=run.seed,
-        outcome=_OUTCOMES[run.verdict],
+        outcome="known" if is_known else _OUTCOMES[run.verdict],
         as_expected=run.as_expected,
-        failures=failures_of(run),
+        failures=() if is_known else failures_of(run),
         check="" if first is None else first.check,
         detail=run.unknown_reason if first is None else first.detail,
         fingerprint=run.fingerprint,
@@ -146,6 +154,9 @@ def summarise_run(
         skip_counts=tuple(sorted((*key, count) for key, count in skips.items())),
         warnings=run.warnings,
         origin_ns=run.origin_ns,
+        named_failures=named_failures(run),
+        exposure=run.exposure,
+        is_untested=run.is_untested,
     )
 
 
@@ -154,7 +165,7 @@ def _only_missed_landmark(run: Run, end_ns: int) -> bool:
 
     Two other possible reasons are that the run stopped early, or that it injected none of its planned faults.
     """
-    if run.verdict != "unknown" or run.virtual_ns < end_ns or (run.plan and not run.fired):
+    if run.verdict != "unknown" or run.virtual_ns < end_ns or run.inconclusive or (run.plan and not run.fired):
         return False
     return {verdict.kind for verdict in run.checks if verdict.undecided} == {"landmark"}
 

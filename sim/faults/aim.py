@@ -98,6 +98,7 @@ class _Wait:
     aim: Aim
     nodes: Sequence[str]
     since_ns: int
+    takes_any: bool = False
 
 
 @dataclass
@@ -117,12 +118,18 @@ class EventTrigger:
         self.world.output_observers.append(lambda node, line: self._on_step("output", node, gist(line, 4)))
         self.world.send_observers.append(self._on_send)
 
-    def wait(self, aim: Aim, fire: Callable[[str], None], nodes: Sequence[str] = ()) -> None:
-        """Call `fire` when the fault is due. Its argument is the server to target, or "" if `aim.anyone` is set."""
+    def wait(
+        self, aim: Aim, fire: Callable[[str], None], nodes: Sequence[str] = (), *, takes_any: bool = False
+    ) -> None:
+        """Call `fire` when the fault is due. Its argument is the server to target, or "" if `aim.anyone` is set.
+
+        With `takes_any`, the next step triggers it, whatever the step's rank.
+        """
         now = self.world.now
         stream = self.world.stream("aim", now, aim.within)
         cause = self.world.trace.cause if aim.step else 0  # that of timed faults; without real programs it is 0
-        wait = _Wait(stream, partial(self._fire_after_delay, aim, fire, cause), aim, nodes or self.servers, now)
+        delayed = partial(self._fire_after_delay, aim, fire, cause)
+        wait = _Wait(stream, delayed, aim, nodes or self.servers, now, takes_any)
         self.waiting.append(wait)
         self.world.at(now + aim.within, lambda: self._time_out(wait))
 
@@ -163,7 +170,7 @@ class EventTrigger:
         while now - next(iter(recent.values())) >= _RECENT:
             recent.popitem(last=False)
         if waits := [wait for wait in self.waiting if wait.aim.step == step and node in wait.nodes]:
-            self._fire([wait for wait in waits if self._accepts(wait, kind, len(recent))], node)
+            self._fire([wait for wait in waits if wait.takes_any or self._accepts(wait, kind, len(recent))], node)
 
     def _accepts(self, wait: _Wait, kind: tuple[str, ...], rivals: int) -> bool:
         """The best of `rivals` kinds passes after about a quarter of the wait, and nearly any kind at its end."""

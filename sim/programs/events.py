@@ -97,9 +97,27 @@ class CommandStarted(Event):
 
 
 class CommandEnded(Event):
-    """A test command is over. `kind` is its prefix, and `outcome` is "passed", "failed", "killed" or "unfinished"."""
+    """A test command is over. `kind` is its prefix, and `outcome` is "passed", "failed", "killed" or "unfinished".
+
+    With `must_pass: after-faults`, the outcome is "excused" if the command has failed, but is going to run again.
+    """
 
     command: str
     kind: str
     outcome: str
     detail: str
+
+
+class CommandResults(Event):
+    """What is known of a command's tests, just before its `CommandEnded`. `failures` holds (test, message).
+
+    The counts and tests are those of its JUnit reports. `error` is the line of its output that names its last error.
+    """
+
+    traced: ClassVar[bool] = False
+    triggers_aim = False
+
+    executed: int
+    skipped: int
+    failures: tuple[tuple[str, str], ...]
+    error: str

@@ -1,19 +1,16 @@
 """How a node's program has fared in all of its starts, and the lines of its output that say why it failed."""
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from sim.output.error_text import error_indexes
 from sim.world.units import SECOND
 
 AT_ONCE: Final = 1 * SECOND
 """A program that ends sooner than this after its start has never worked."""
 _LAST_LINES = 3
 _LINE_CHARACTERS_MAX = 300
-_EXCEPTION = re.compile(r"^(panic|fatal error):|panicked at|(\w(Error|Exception)|^Error)\b")
-_COMPLAINT = re.compile(r"\b(ERROR|FATAL|PANIC|[Ee]rror|[Ff]atal|[Bb]ad|[Cc]annot|[Cc]an't|denied|not found|No such)\b")
-_STACK_FRAME = re.compile(r"(at|File|raise|except|from|import) ")
 
 
 @dataclass(frozen=True)
@@ -27,6 +24,9 @@ class Exit:
     how: str
     words: str
     remedy: str = ""
+    error: str = ""
+    """The line of its output that most likely gives the reason."""
+    started_ns: int = 0
 
     def describe(self) -> str:
         return f"{self.how} after printing: {self.words}" if self.words else f"{self.how}, and printed nothing"
@@ -50,6 +50,10 @@ class Health:
     """The number of its latest exits that were failures with the same status."""
     backs_off: bool = False
     """Whether restarts get rarer with each failure. That keeps long waits for a program cheap."""
+    idle_failures: int = 0
+    """The number of its latest failures that left the same disk and the same error. Only `CrashLoop` counts them."""
+    start_by_ns: int | None = None
+    """If it is set, the pauses after `idle_failures` have no cap, but one start comes at this time of the world."""
 
     def record(self, ended: Exit) -> None:
         is_alike = self.last_exit is not None and self.last_exit.how == ended.how
@@ -64,9 +68,7 @@ def excerpt(output: Sequence[str]) -> str:
     A stack trace or a shutdown's chatter often follows the error, and a usage text follows its reason.
     """
     lines = list(filter(None, map(str.strip, output)))
-    candidates = [index for index, line in enumerate(lines) if not _STACK_FRAME.match(line)]
-    errors = [index for index in candidates if _EXCEPTION.search(lines[index])]
-    errors = errors or [index for index in candidates if _COMPLAINT.search(lines[index])]
+    errors = error_indexes(lines)
     shown, previous = [], -1
     for index in sorted({*range(len(lines))[:1], *errors[:1], *errors[-1:], *range(len(lines))[-_LAST_LINES:]}):
         line = lines[index]

@@ -6,13 +6,14 @@ from typing import TYPE_CHECKING, Final
 from sim.programs.health import Health
 from sim.programs.machine.machine import Machine
 from sim.programs.supervised import Supervised, has_been_ready
-from sim.world.units import MS, format_ns
+from sim.world.units import MS, SECOND, format_ns
 
 if TYPE_CHECKING:
     from sim.world.node import Node
     from sim.world.world import World
 
 POLL_INTERVAL: Final = 20 * MS
+_HANG = 10 * SECOND
 
 
 def health_of_servers(world: "World") -> "dict[Node, Health]":
@@ -71,6 +72,17 @@ def waits_for_others(node: "Node") -> bool:
     return isinstance(node.actor, Supervised) and bool(node.actor.awaited_servers())
 
 
+def keeps_exiting(node: "Node") -> bool:
+    """Whether its previous start has ended, and the current one has not been hanging for much longer than that took."""
+    assert isinstance(node.machine, Machine)
+    actor, last = node.actor, node.machine.health.last_exit
+    if last is None or node.incarnation - last.incarnation > 1:
+        return False
+    if not isinstance(actor, Supervised) or actor.started_ns is None or actor.ready_ns is not None or actor.has_ended:
+        return True
+    return node._world.now - actor.started_ns <= 2 * (last.at_ns - last.started_ns) + _HANG
+
+
 def condition_of(node: "Node") -> str:
     """Say in what state a server is that is not ready, or does not stay up. The text follows the server's name."""
     assert isinstance(node.machine, Machine)
@@ -81,7 +93,7 @@ def condition_of(node: "Node") -> str:
             return f"waits for {', '.join(awaited)}"
         if actor.has_ended and last is not None:
             return f"has ended at {format_ns(last.at_ns)} with {last.describe()}; its `supervisor` does not restart it"
-    if last is not None and health.failures_alike > 1 and node.incarnation - last.incarnation <= 1:
+    if last is not None and health.failures_alike > 1 and keeps_exiting(node):
         return f"has exited {health.failures_alike} times in a row with {last.describe()}"
     if isinstance(actor, Supervised) and actor.started_ns is not None and actor.ready_ns is None:
         age = format_ns((now - actor.started_ns) // MS * MS)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal
 
+from sim.output.error_text import last_error, without_colours
 from sim.programs.events import Exited, RefusedCall
 from sim.programs.health import AT_ONCE, Exit, excerpt
 from sim.programs.machine.machine import Machine, machine_of
@@ -108,9 +109,16 @@ class Supervised(Actor):
         if self.is_job and health.has_succeeded:
             self.has_ended = True
         elif health.backs_off and health.failures_alike > 2:
-            self.timer(self.start_when_ready).reset(min(SECOND << health.failures_alike - 3, _BACK_OFF_MAX))
+            self.timer(self.start_when_ready).reset(self._back_off_ns())
         else:
             self.start_when_ready()
+
+    def _back_off_ns(self) -> int:
+        health, now = self.machine.health, self._node._world.now
+        pause_ns = min(SECOND << min(health.failures_alike - 3, 30), _BACK_OFF_MAX)
+        if health.start_by_ns is not None and now < health.start_by_ns:
+            return min(max(pause_ns, SECOND << min(health.idle_failures, 30)), health.start_by_ns - now)
+        return pause_ns
 
     def awaited_servers(self) -> list[str]:
         """Return the servers of `depends_on` that have never been ready, and those of `starts_after` that never ran."""
@@ -221,7 +229,19 @@ class Supervised(Actor):
         is_failure = bool(code) and not self._sigterm_sent
         how, output = self._describe_exit(code), self.output()
         remedy = next((remedy for text, remedy in self.remedies.items() if any(text in line for line in output)), "")
-        health.record(Exit(node._world.now, node.incarnation, is_failure, self.ready_ns, how, excerpt(output), remedy))
+        health.record(
+            Exit(
+                at_ns=node._world.now,
+                incarnation=node.incarnation,
+                is_failure=is_failure,
+                ready_ns=self.ready_ns,
+                how=how,
+                words=excerpt(output),
+                remedy=remedy,
+                error=last_error(output),
+                started_ns=self.started_ns or 0,
+            )
+        )
         if not code and not self._sigterm_sent:
             health.has_succeeded = True
             health.has_worked |= not self.awaited_sign
@@ -231,7 +251,7 @@ class Supervised(Actor):
     def _note_failure(self, error: str) -> None:
         failures = self.machine.health.failures
         times = "with" if failures == 1 else f"{failures} times, last with"
-        self._node._world.notes[f"exits of {self.name}"] = f"{self.name} exited {times} {error}"
+        self._node._world.notes[f"exits of {self.name}"] = f"{self.name} exited {times} {without_colours(error)}"
 
     def _abort_error(self, reason: str, output: Sequence[str] = ()) -> ModelCrash:
         """Build the exception that aborts the run. `output` replaces the program's own."""
@@ -244,7 +264,7 @@ class Supervised(Actor):
     def output(self) -> list[str]:
         """Return the lines that this incarnation has printed."""
         printed = self._node._world.printed[self._first_printed :] if self.has_started else ()
-        return [line for _, name, line in printed if name == self.name]
+        return [without_colours(line) for _, name, line in printed if name == self.name]
 
     def _report_refusal(self, call: str, place: str, advice: str) -> None:
         event = RefusedCall(call, place, advice)

@@ -143,7 +143,9 @@ def _validate_tests(scenario: Scenario, models: dict[str, Model]) -> Iterator[Lo
         yield ("tests", "spare"), "this leaves no system for the faults"
     if scenario.count_from != "ready":
         yield ("tests",), "tests begin when all systems are ready; write `version: 3` or `count_from: ready`"
-    misplaced = ("folder", "template", "parallel", "every") if tests.singleton else ("system", "environment")
+    misplaced = (
+        ("folder", "template", "parallel", "every") if tests.singleton else ("system", "environment", "must_pass")
+    )
     for key in sorted(tests.model_fields_set.intersection(misplaced)):
         yield ("tests", key), f"this applies only to {'test templates' if tests.singleton else '`singleton`'}"
 
@@ -220,15 +222,20 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
                 break
         if len(reasons) == len(models):
             yield ("checks", index, entry.name), "; ".join(dict.fromkeys(reasons))
+    named: list[LocatedError] = [(("known", index, "check"), one.check) for index, one in enumerate(scenario.known)]
     if scenario.expect.startswith("violates "):
+        named.append((("expect", "violates"), scenario.expect.removeprefix("violates ")))
+    for path, written in named:
         model_checks = [name for model in models.values() for name in model.checks]
         known = [*model_checks, *(check.name for check in created if check is not None), *BUILT_IN, "recovery"]
         known += ["test-commands"] if scenario.tests else []
         known += ["verify", "assertions"] if runs_programs(scenario) else []
-        system, _, rest = scenario.expect.removeprefix("violates ").rpartition("/")
-        name = rest if system in scenario.systems else scenario.expect.removeprefix("violates ")
-        if name not in known and name.partition(" ")[0] not in BUILT_IN:
-            yield ("expect", "violates"), f"no check named {name!r}{did_you_mean(name, tuple(dict.fromkeys(known)))}"
+        system, _, rest = written.rpartition("/")
+        name = rest if system in scenario.systems else written
+        if name not in known and written.partition(" ")[0] not in BUILT_IN and name.partition(" ")[0] not in BUILT_IN:
+            yield path, f"no check named {name!r}{did_you_mean(name, tuple(dict.fromkeys(known)))}"
+    if scenario.known and scenario.expect != "pass":
+        yield ("expect",), "this would hide failures that `known` does not list; remove `expect`"
 
 
 def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:

@@ -145,17 +145,20 @@ class FaultInjector:
         begin: Callable[[PlannedFault, int], None] = self._fire if planned.aim is None else self._aim
         return partial(begin, planned, 0)  # its only occurrence
 
-    def _aim(self, planned: PlannedFault, occurrence: int) -> None:
-        """Make an aimed fault wait for its event."""
+    def _aim(self, planned: PlannedFault, occurrence: int, *, is_retry: bool = False) -> None:
+        """Make an aimed fault wait for its event. In a retry, the very next step will do."""
         assert self._trigger is not None, "start() creates the trigger if any fault is aimed"
         assert planned.aim is not None, "the fault must be aimed"
         nodes = resolve(planned.aim.nodes or (), self._roster, self._world.stream("fault", planned.id, "aim"))
         if planned.aim.nodes and not nodes:
             reason = f"no {' '.join(planned.aim.nodes)}"
+            self._waiting.pop(planned.id, None)
             self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
             return
         self._aiming.add(planned.id)
-        self._trigger.wait(planned.aim, partial(self._fire, planned, occurrence), nodes)
+        aim, left_ns = planned.aim, self._settle_start_ns - self._world.now
+        aim = aim.model_copy(update={"within": left_ns}) if is_retry else aim
+        self._trigger.wait(aim, partial(self._fire, planned, occurrence), nodes, takes_any=is_retry)
 
     def _wait_for(self, planned: PlannedFault, event: str) -> None:
         self._trigger_counts[planned.id] = 0
@@ -221,8 +224,10 @@ class FaultInjector:
             return
         if planned.if_none != "skip" and world.now + RETRY_INTERVAL < self._settle_start_ns:
             self._waiting[planned.id] = (planned, context.skip_reason)
-            again = self._fire if planned.aim is None else self._aim
-            world.at(world.now + RETRY_INTERVAL, lambda: again(planned, occurrence))
+            if planned.aim is not None and planned.aim.step:  # a short connection is open only around its steps
+                self._aim(planned, occurrence, is_retry=True)
+            else:
+                world.at(world.now + RETRY_INTERVAL, lambda: self._fire(planned, occurrence))
             return
         self.skipped.append(Skipped(planned.id, kind, world.now, context.skip_reason))
         world.record_fault(planned.id, "skip", kind, targets=())

@@ -75,7 +75,11 @@ def jobs_under_test(scenario: Scenario) -> list[str]:
     return [name for name, role in roles_of(scenario).items() if role == "job" and name not in needed]
 
 
-def describe_roles(scenario: Scenario) -> str:
-    """Name the inferred roles, as in ``db: store, web: service``."""
-    inferred = (f"{name}: {role}" for name, role in roles_of(scenario).items() if not scenario.systems[name].role)
-    return ", ".join(inferred)
+def doubtful_roles(scenario: Scenario) -> str:
+    """Return a note if `roles_from: dependencies` makes stores of systems that may be services, or else ""."""
+    if scenario.nemesis is None or not scenario.nemesis.episodes or scenario.roles_from != "dependencies":
+        return ""
+    by_software = roles_of(scenario.model_copy(update={"roles_from": "software"}))
+    names = [name for name, role in roles_of(scenario).items() if role == "store" and by_software[name] == "service"]
+    advice = "a service needs `role: service` or `version: 3`"
+    return f"treated as stores only because others depend on them: {', '.join(names)}; {advice}" if names else ""

@@ -118,7 +118,7 @@ class TestsEntry(Section):
     """Tests in any language: the test templates of Antithesis that the nodes hold, or one `singleton`."""
 
     singleton: Annotated[tuple[str, ...], BeforeValidator(_split_test)] = ()
-    """A command that runs once under faults, on a client node of its own. No shell reads it."""
+    """A command, such as a test suite, that runs under faults on a client node of its own. No shell reads it."""
     system: str | None = None
     """The system whose image and variables `singleton` has. Without one, it is a program of the host, in /app."""
     environment: dict[str, Annotated[str, Field(coerce_numbers_to_str=True)]] = {}
@@ -135,6 +135,8 @@ class TestsEntry(Section):
     """How many parallel drivers may run at once, and how many `anytime_` commands."""
     every: Duration = 1 * SECOND
     """The mean time between the starts of two drivers."""
+    must_pass: Literal["always", "after-faults"] = "always"
+    """When `singleton` must pass. With `after-faults` it may fail during a fault, and runs again after the last."""
     commands: tuple[CommandEntry, ...] | None = None
     """Commands in place of those that the seed draws. `sim shrink` writes them."""
 
@@ -268,7 +270,7 @@ class When(Section):
     times: Annotated[int, Field(strict=True, ge=1, le=10_000)] | None = None
     """Fire at most this often. By default that is once with `after`, and without a limit with `every`."""
     if_none: Literal["skip", "wait", "merge"] = "skip"
-    """What to do if the fault finds no target: `skip` it, or `wait`, which looks again every 100 ms or aims again.
+    """What to do if the fault finds no target: `skip` it, or `wait`, and look again every 100 ms or at each `step`.
 
     `merge` waits too, unless an equal fault is already waiting. The two then count as one.
     """
@@ -397,6 +399,19 @@ class RecoveryEntry(Section):
     """How long the run may go on for that beyond its duration. It is at least three timeouts of the workload."""
     wait: Literal["before-verify", "after-verify"] = "after-verify"
     """When the run waits. A wait after `verify` shows only if it finds something, and never in the fingerprint."""
+    back_off: pydantic.StrictBool = False
+    """Make a hopeless wait cheap: probes and restarts get ever rarer, and a server that can never start ends it."""
+
+
+class KnownFailure(Section):
+    """A kind of failure that is already known. `sim sweep` and `sim run -v` print the entries for new failures."""
+
+    check: Annotated[str, Field(min_length=1)]
+    """The check that fails."""
+    failure: str = ""
+    """The assertion, test or error message, exactly as the printed entry has it."""
+    reason: Annotated[str, Field(coerce_numbers_to_str=True, pattern=r"\S")]
+    """Why the failure is accepted, such as a link to its ticket."""
 
 
 def _as_date(value: object) -> datetime.date:
@@ -472,6 +487,8 @@ class Scenario(Section):
     """The checks to run, besides those of the models."""
     expect: Expect = "pass"
     """The outcome that gives exit status 0: `pass`, `fail` or `{violates: CHECK}`."""
+    known: tuple[KnownFailure, ...] = ()
+    """Failures that do not change the exit status. Any other failure still does."""
     vary: dict[str, Values] = {}
     """Values by dotted path. A sweep runs every combination: `{network.loss: [0%, 5%]}`."""
     limits: Limits = Limits()

@@ -38,6 +38,10 @@ def _has_compose(scenario: Mapping[str, Any]) -> bool:
     return "compose" in scenario
 
 
+def _is_singleton(tests: Mapping[str, Any]) -> bool:
+    return bool(tests.get("singleton"))
+
+
 DEFAULTS: Final = (
     Default(2, "count_from", "boot", "ready", "Faults and clients begin when all real programs are ready."),
     Default(2, "systems.*.nodes", 3, 1, "A real program has one node. A model still has three.", _runs_a_program),
@@ -54,6 +58,8 @@ DEFAULTS: Final = (
     Default(3, "roles_from", "dependencies", "software", "A service behind a proxy is still a service."),
     Default(3, "jobs_start", "boot", "ready", "A job that nothing depends on gets its faults while it runs."),
     Default(3, "nemesis.fitted", False, True, "`auto` skips few faults.", _is_auto),
+    Default(3, "tests.must_pass", "always", "after-faults", "A test suite may fail during a fault.", _is_singleton),
+    Default(3, "recovery.back_off", False, True, "A recovery that cannot succeed costs little."),
 )  # fmt: skip
 
 
@@ -79,7 +85,7 @@ def _set_default(data: dict[str, Any], default: Default, value: object) -> None:
     if outer == ["nemesis"]:  # most scenarios have none
         if data.get("nemesis") == "auto":
             data["nemesis"] = {"auto": True}
-    elif outer and "*" not in outer:
+    elif outer and "*" not in outer and outer != ["tests"]:
         data.setdefault(outer[0], {})
     for mapping in _mappings_at(data, outer):
         if key not in mapping and default.applies(mapping):
@@ -93,6 +99,6 @@ def _mappings_at(data: object, path: list[str]) -> Iterator[dict[str, Any]]:
         for entry in data.values() if isinstance(data, dict) else data if isinstance(data, list) else ():
             yield from _mappings_at(entry, path[1:])
     elif isinstance(data, dict) and path[0] in data:
-        if data[path[0]] is None and len(path) == 1 and path != ["nemesis"]:  # as in `crash:`
+        if data[path[0]] is None and len(path) == 1 and path not in (["nemesis"], ["tests"]):  # as in `crash:`
             data[path[0]] = {}
         yield from _mappings_at(data[path[0]], path[1:])

@@ -16,7 +16,7 @@ document.querySelectorAll("td[data-kind]").forEach((cell) => {
 });
 document.querySelectorAll("table.kinds tbody tr td:first-child").forEach((cell, kind) => cell.prepend(el("span", { class: "soft" }, `${letter(kind)}  `)));
 
-// Shapes show outcomes: a dot passed, a square with a letter failed, a ring is undecided, a triangle crashed.
+// Shapes show outcomes: a dot passed, a square with a letter failed, a ring is undecided, a triangle crashed or is known.
 // A small sweep gets large cells that show the seed, with a tick for a pass.
 function drawRunGrid() {
   const few = seeds.length <= 60, cell = few ? 40 : 13;
@@ -44,11 +44,11 @@ function drawRunGrid() {
     else if (outcome === VIOLATION) { paths[VIOLATION] += `M${x + 0.5} ${y + 0.5}h${cell - 1}v${cell - 1}h-${cell - 1}z`; letters.push([x, y, PAGE.cells.kind[row]]); }
     else paths[outcome] += `M${x + m} ${y + 1}L${x + cell - 1} ${y + cell - 1}H${x + 1}z`;
   }
-  const paints = [few ? { fill: "var(--pass-wash)", stroke: "var(--pass)" } : { fill: "var(--lane)" }, { fill: "var(--fail)" }, { fill: "none", stroke: "var(--k5)", "stroke-width": 1.5 }, { fill: "var(--k3)" }, { fill: "var(--k6)" }];
+  const paints = [few ? { fill: "var(--pass-wash)", stroke: "var(--pass)" } : { fill: "var(--lane)" }, { fill: "var(--fail)" }, { fill: "none", stroke: "var(--k5)", "stroke-width": 1.5 }, { fill: "var(--k3)" }, { fill: "var(--k6)" }, { fill: "var(--k5)" }];
   paths.forEach((d, outcome) => { if (d) figure.add("path", { d, ...paints[outcome], "data-outcome": PAGE.outcomes[outcome] }); });
   if (few) for (const [x, y, kind, row] of letters) {
     const outcome = PAGE.cells.outcome[row], ink = outcome === PASS ? "var(--pass)" : outcome === UNKNOWN ? "var(--ink)" : "var(--paper)", seed = String(seeds[row]);
-    figure.add("text", { x: x + cell / 2 - 0.5, y: y + 17, "text-anchor": "middle", class: "strong" }, [ "✓", letter(kind), "?", "✕", "✕"][outcome]).style.fill = ink;
+    figure.add("text", { x: x + cell / 2 - 0.5, y: y + 17, "text-anchor": "middle", class: "strong" }, [ "✓", letter(kind), "?", "✕", "✕", "~"][outcome]).style.fill = ink;
     figure.add("text", { x: x + cell / 2 - 0.5, y: y + 31, "text-anchor": "middle" }, seed.length > 5 ? `…${seed.slice(-4)}` : seed).style.fill = ink;
   }
   else if (letters.length <= 4000) for (const [x, y, kind] of letters) figure.add("text", { x: x + cell / 2, y: y + 10, "text-anchor": "middle", class: "strong" }, letter(kind)).style.fill = "var(--paper)";
@@ -62,7 +62,7 @@ function drawRunGrid() {
     const total = PAGE.cells.outcome.filter((item) => item === outcome).length;
     if (!total) return;
     const picture = svg("svg", { viewBox: "0 0 22 14", "aria-hidden": "true" });
-    picture.append(svg("path", { d: [few ? `M5 1h12v12h-12z` : `M9 5h4v4h-4z`, `M5 1h12v12h-12z`, `M7 3h8v8h-8z`, ...Array(2).fill(few ? `M5 1h12v12h-12z` : `M11 1L17 13H5z`)][outcome], ...paints[outcome] }));
+    picture.append(svg("path", { d: [few ? `M5 1h12v12h-12z` : `M9 5h4v4h-4z`, `M5 1h12v12h-12z`, `M7 3h8v8h-8z`, ...Array(3).fill(few ? `M5 1h12v12h-12z` : `M11 1L17 13H5z`)][outcome], ...paints[outcome] }));
     legend.append(el("span", { class: "item" }, picture, `${name} ${formatCount(total)}`));
   });
   figure.head.append(legend);

@@ -18,6 +18,8 @@ from sim.explore.debugger.timeline import Timeline
 from sim.explore.debugger.unwinding import NoStacks, in_brief, runs_python, stacks_of
 from sim.explore.traffic.connections import Exchange
 from sim.explore.traffic.story import (
+    NO_BLAME,
+    Blame,
     Ceased,
     Sighting,
     Story,
@@ -53,16 +55,16 @@ class Findings:
     """Those of the servers, at the violation."""
 
 
-def findings_of(timeline: Timeline, value: str = "") -> Findings | None:
+def findings_of(timeline: Timeline, value: str = "", blame: Blame = NO_BLAME) -> Findings | None:
     """Follow `value`, or else the one that the verdict names. Return None for a run without real programs."""
     run = timeline.run
     if run is None or not timeline.programs:
         return None
     if not value and timeline.verdict is not None and timeline.connections:
         value = named_value(run, timeline.verdict)
-    story = story_of(run, timeline.connections, value) if value else None
-    ceased = ceased_requests(run, timeline.connections)
-    suspects = suspected_faults(run, story, ceased)
+    story = story_of(run, timeline.connections, value, blame) if value else None
+    ceased = ceased_requests(run, timeline.connections, blame)
+    suspects = suspected_faults(run, story, ceased, blame)
     inside = _Inside(timeline, value, [*(one.last for one in ceased), *(story.sightings if story else ())], suspects)
     timeline.replay(inside.after_step, inside.prepare)
     if story is not None:
@@ -102,6 +104,7 @@ class _Inside:
         return line if line.exchange is None else replace(line, code=self._code.get(line.exchange, ""))
 
     def _on_write(self, thread: "Thread", data: bytes) -> None:
+        self._watch.on_write(thread, data)
         machine, file = thread.kernel.machine, thread.process.files.get(thread.real.arguments.cast("i")[0])
         node, now = machine.node.name, machine.world.now
         if (local := getattr(file, "local", None)) is not None:

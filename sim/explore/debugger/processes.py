@@ -1,6 +1,8 @@
 """Describes the processes of a node: what each thread waits for, since when, and in which code."""
 
 import re
+import zlib
+from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
@@ -17,6 +19,7 @@ if TYPE_CHECKING:
 Unwind = Literal["python", "any", "native"]
 """Which frames to find. `any` gives those of Python for a process that runs it, and else the native ones."""
 _FILES_MAX = 4
+_POLL_WRITES_MAX = 16
 
 
 @dataclass(frozen=True)
@@ -50,23 +53,62 @@ def live_processes(world: World, node: str) -> "list[Process]":
     return [] if kernel is None else [one for one in kernel.processes.values() if one.status is None]
 
 
+class _Progress:
+    """When a thread last got further. It does not while it polls: a timeout wakes it, and it repeats earlier writes."""
+
+    def __init__(self, now_ns: int) -> None:
+        self.since_ns, self.cpu_ns = now_ns, -1
+        self._deadline_ns: int | None = None  # of its wait, on its kernel's clock
+        self._calls: set[int] = set()  # those in which it has waited since it got further
+        self._writes: deque[int] = deque(maxlen=_POLL_WRITES_MAX)
+        self._has_new_write = self._has_written = self._awaits_reply = False
+
+    def on_write(self, data: bytes) -> None:
+        self._has_written = True
+        if (digest := zlib.crc32(data)) not in self._writes:
+            self._writes.append(digest)
+            self._has_new_write = True
+
+    def on_ran(self, thread: "Thread", now_ns: int) -> None:
+        timed_out = self._deadline_ns is not None and thread.kernel.clock.now >= self._deadline_ns
+        is_poll = timed_out or self._awaits_reply
+        if self._has_new_write or not is_poll or thread.number not in self._calls:
+            self.since_ns = now_ns
+            self._calls = self._calls if is_poll else set()
+        self._calls.add(thread.number)
+        self._awaits_reply = is_poll and self._has_written
+        self._has_new_write = self._has_written = False
+        self.cpu_ns, self._deadline_ns = thread.cpu_ns, _deadline_of(thread)
+
+
+def _deadline_of(thread: "Thread") -> int | None:
+    return min((due for due, _, alarm in thread.kernel.clock._alarms if alarm.callback == thread.wake), default=None)
+
+
 class ProcessWatch:
-    """Call `after_step` after each step of a run. A thread has got further if it has been charged processor time."""
+    """Call `after_step` after each step of a run, and `on_write` for each write of a Linux program."""
 
     def __init__(self) -> None:
         self._calls: dict[str, int] = {}
-        self._progress: dict[tuple[str, int, int], tuple[int, int]] = {}  # a thread -> its processor time, and when
+        self._progress: dict[tuple[str, int, int], _Progress] = {}  # by node, incarnation and thread
+
+    def _progress_of(self, thread: "Thread") -> _Progress:
+        node = thread.kernel.machine.node
+        if (key := (node.name, node.incarnation, thread.tid)) not in self._progress:
+            self._progress[key] = _Progress(node._world.now)
+        return self._progress[key]
+
+    def on_write(self, thread: "Thread", data: bytes) -> None:
+        self._progress_of(thread).on_write(data)
 
     def after_step(self, world: World) -> None:
-        for name, node in world.nodes.items():
+        for name in world.nodes:
             if (kernel := kernel_of(world, name)) is None or self._calls.get(name) == kernel.call_count:
                 continue
             self._calls[name] = kernel.call_count
-            for process in kernel.processes.values():
-                for thread in process.threads:
-                    key = name, node.incarnation, thread.tid
-                    if key not in self._progress or self._progress[key][0] != thread.cpu_ns:
-                        self._progress[key] = thread.cpu_ns, world.now
+            for thread in (thread for process in kernel.processes.values() for thread in process.threads):
+                if (progress := self._progress_of(thread)).cpu_ns != thread.cpu_ns:
+                    progress.on_ran(thread, world.now)
 
     def views(self, world: World, node: str, unwind: Unwind) -> list[ProcessView]:
         """Describe the processes of a `command:`. That changes nothing."""
@@ -80,7 +122,8 @@ class ProcessWatch:
             note = str(error)
         threads = []
         for thread in process.threads:
-            _, since_ns = self._progress.get((node, world.nodes[node].incarnation, thread.tid), (0, None))
+            progress = self._progress.get((node, world.nodes[node].incarnation, thread.tid))
+            since_ns = None if progress is None else progress.since_ns
             if not thread.ended:
                 threads.append(ThreadView(str(thread.tid), _state(thread), since_ns, tuple(stacks.get(thread.tid, ()))))
         command = re.sub(r"(?<!\S)/\S*/(?=\S)", "", process.real.command_line())  # without folders
@@ -111,7 +154,7 @@ def _state(thread: "Thread") -> str:
         return "spins"
     awaited = list(dict.fromkeys(_awaited(thread)))
     more = f" and {len(awaited) - _FILES_MAX} more" if len(awaited) > _FILES_MAX else ""
-    has_timeout = any(alarm.callback == thread.wake for _, _, alarm in thread.kernel.clock._alarms)
+    has_timeout = _deadline_of(thread) is not None
     what = f" for {', '.join(awaited[:_FILES_MAX])}{more}" if awaited else ""
     return f"waits in {CALL_NAMES.get(thread.number)}{what}{'' if has_timeout else ', without a timeout'}"
 

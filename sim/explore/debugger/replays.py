@@ -37,6 +37,10 @@ class Replay:
 
     def __init__(self, running: Running, records: Sequence[Record], *, has_crashed: bool) -> None:
         self.world, self.processes = running.world, ProcessWatch()
+        if running.has_programs and sys.platform == "linux":
+            from sim.programs.linux.descriptors import WRITE_LISTENERS  # a run of models does not load it
+
+            WRITE_LISTENERS.setdefault(self.world, self.processes.on_write)
         self._running, self._records, self._has_crashed = running, records, has_crashed
         self._observer: Observer = lambda world, _: self.processes.after_step(world)
         self._stepper = Stepper(self.world, self._after_step)

@@ -136,7 +136,8 @@ class Timeline:
         if check is not None and not failed:
             others = ", ".join(verdict.check for verdict in self.run.failed) or "nothing"
             raise DebugError(f"seed {self.seed} does not violate {check}; it violates {others}")
-        found = [(verdict, self._shown_by(verdict)) for verdict in failed]
+        new = [verdict for verdict in failed if not verdict.known]
+        found = [(verdict, self._shown_by(verdict)) for verdict in new or failed]
         return min(found, key=lambda pair: pair[1], default=(None, len(self.records)))
 
     def _shown_by(self, verdict: Verdict) -> int:

@@ -24,7 +24,13 @@ from sim.scenario.swarm import drawn_parameters, with_parameters
 SCHEMA_VERSION = 1
 
 _NOT_SAVED = ("input_order_hash", "origin_ns", "moments", "cannot_run")
-_SIDE_TABLES = {"skip_counts": ("skips", "counts"), "warnings": ("notes", "notes")}
+_SIDE_TABLES = {
+    "skip_counts": ("skips", "counts"),
+    "warnings": ("notes", "notes"),
+    "named_failures": ("named_failures", "failures"),
+    "exposure": ("exposure", "systems"),
+    "is_untested": ("untested", "is_untested"),
+}
 """Field -> (table, column). These tables are optional, so files of earlier releases have the same layout."""
 # The columns hold the other fields of `RunSummary`. Some have shorter names than their fields.
 _COLUMN_OF_FIELD = {
@@ -181,7 +187,7 @@ class ResultsFile:
     def _decode(self, values: tuple[object, ...], sides: dict[str, _SideTable]) -> RunSummary:
         columns = dict(zip(_COLUMNS, values, strict=True))
         place = (columns["point"], columns["seed"])
-        further = {field: json.loads(table.get(place, "[]")) for field, table in sides.items()}
+        further = {field: json.loads(table[place]) for field, table in sides.items() if place in table}
         for name in _JSON_COLUMNS:
             columns[name] = json.loads(str(columns[name]))
         for name in _BOOL_COLUMNS:

@@ -7,7 +7,7 @@ states that a `sometimes:` check requires.
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from sim.execution.result import Status
 from sim.explore.commands import reproduce_command
@@ -15,6 +15,8 @@ from sim.explore.failure import FailureKind, with_placeholders
 from sim.explore.row import RunSummary
 from sim.explore.statistics import ConfidenceInterval, format_percent, rule_of_three, wilson_interval
 from sim.explore.sweeps.coverage_estimate import CoverageEstimate, estimate_coverage
+from sim.explore.sweeps.exposure import SystemExposure, summarise_exposure
+from sim.explore.sweeps.known import KnownSummary, summarise_known
 from sim.explore.sweeps.needs import Need
 from sim.explore.sweeps.sweep import Sweep
 from sim.faults import FAULTS
@@ -81,7 +83,7 @@ class SweepSummary:
     """The number of runs that passed or failed. Rates ignore runs with an unknown outcome."""
     failure_groups: tuple[FailureGroup, ...]
     failure_rate_upper_bound: float | None
-    """If no run failed, the 95% upper bound on the failure rate."""
+    """If no run failed, the 95% upper bound on the failure rate. With real programs, only `exercised` runs count."""
     never_reached: tuple[str, ...]
     """The landmarks (states required by `sometimes:`) that no run reached."""
     never_fired: tuple[str, ...]
@@ -101,6 +103,13 @@ class SweepSummary:
     """The runs without a verdict, grouped by reason."""
     note_groups: tuple[NoteGroup, ...] = ()
     """The notes of the runs that point to a problem, most frequent first."""
+    known: KnownSummary = field(default_factory=KnownSummary)
+    exposure: tuple[SystemExposure, ...] = ()
+    """For real programs, the faults that met the work of each system."""
+    exercised: int = 0
+    """The runs with a verdict. If real programs got faults, only those runs count in which a fault met work."""
+    untested: int = 0
+    """The runs that are unknown only because no fault met any work. They do not keep a sweep from passing."""
 
     @property
     def failed(self) -> int:
@@ -114,12 +123,13 @@ def summarise(sweep: Sweep) -> SweepSummary:
     runs_with_verdict = sum(row.has_verdict for row in rows)
     failed = any(row.failed for row in rows)
     never, listed = _never_fired(sweep)
+    exercised = sum(map(_is_exercised, rows))
     return SweepSummary(
         runs=len(rows),
         outcomes=tuple(sorted(outcomes.items())),
         runs_with_verdict=runs_with_verdict,
         failure_groups=group_failures(rows, runs_with_verdict, sweep.needs),
-        failure_rate_upper_bound=None if failed or not runs_with_verdict else rule_of_three(runs_with_verdict),
+        failure_rate_upper_bound=None if failed or not exercised else rule_of_three(exercised),
         never_reached=_never_reached(rows),
         never_fired=never,
         listed_but_never_fired=listed,
@@ -127,12 +137,20 @@ def summarise(sweep: Sweep) -> SweepSummary:
         skip_counts=_skipped(rows),
         unknown_runs=_by_unknown_reason(rows),
         note_groups=_by_note(rows),
+        known=summarise_known(sweep.spec.loaded.scenario, rows),
+        exposure=summarise_exposure(rows),
+        exercised=exercised,
+        untested=sum(row.is_untested for row in rows),
         cpu_s=sum(row.cpu_s for row in rows),
         cpu_to_first_failure_s=_cpu_until_failure(rows),
         coverage_estimate=estimate_coverage([row.coverage_features for row in rows if row.coverage_features])
         if any(row.coverage_features for row in rows)
         else None,
     )
+
+
+def _is_exercised(row: RunSummary) -> bool:
+    return row.has_verdict and (not (row.exposure and row.planned) or any(system.kinds for system in row.exposure))
 
 
 def group_failures(
@@ -291,11 +309,12 @@ def sweep_exit_status(sweep: Sweep, summary: SweepSummary) -> int:
     If the scenario expects a violation, the sweep passes when some run shows that violation and no run crashes.
 
     In all other cases the worst run sets the status. A pass becomes unknown if some fault kind that it asks for was
-    never injected, or if some required state was never reached.
+    never injected, or if some required state was never reached. A run in which no fault met any work is left out,
+    unless no run has a verdict.
     """
     if sweep.interrupted:
         return status.INTERRUPTED
-    statuses = [_exit_status_of_run(row) for row in sweep.rows]
+    statuses = [_exit_status_of_run(row) for row in sweep.rows if not (row.is_untested and summary.runs_with_verdict)]
     if (
         sweep.spec.loaded.scenario.expect != "pass"
         and status.CRASHED not in statuses
@@ -310,6 +329,7 @@ def sweep_exit_status(sweep: Sweep, summary: SweepSummary) -> int:
 def verdict_without_failures(sweep: Sweep, summary: SweepSummary) -> tuple[Status, str]:
     """Return the verdict of a sweep in which no run failed, and a clause on what keeps it from passing."""
     expect, unknown = sweep.spec.loaded.scenario.expect, summary.runs - summary.runs_with_verdict
+    unknown -= summary.untested
     if expect != "pass":
         return "fail", f"; but the scenario expects: {expect}"
     reasons = [
@@ -318,6 +338,23 @@ def verdict_without_failures(sweep: Sweep, summary: SweepSummary) -> tuple[Statu
         *(f"no run reached {landmark}" for landmark in summary.never_reached),
     ]
     return ("unknown", f"; but {', and '.join(reasons)}") if reasons else ("pass", "")
+
+
+def format_confidence(summary: SweepSummary) -> str:
+    """Say what a sweep without failures shows. The bound is limited to what its faults have exercised."""
+    if summary.failure_rate_upper_bound is None:
+        return "no fault met work in progress, so there is no bound on the failure rate"
+    bound = format_percent(summary.failure_rate_upper_bound)
+    which = " in a new way" if summary.known.listed else ""
+    text = f"with 95% confidence fewer than {bound} of seeds fail{which} under this scenario's distribution"
+    if not summary.exposure:
+        return text
+    if not summary.fault_counts:
+        return f"{text}, which has no faults"
+    if summary.exercised < summary.runs:
+        text += f", by the {format_count(summary.exercised, 'run')} in which a fault met work"
+    missed = [system.system for system in summary.exposure if system.role and not (system.runs or system.ended_early)]
+    return f"{text}; no fault met the work of {', '.join(missed)}" if missed else text
 
 
 def _exit_status_of_run(row: RunSummary) -> int:
@@ -356,10 +393,11 @@ def sweep_html(sweep: Sweep) -> str:
     ]
     notes = [", ".join(f"{count:,} {name}" for name, count in summary.outcomes)]
     notes += map(format_note, summary.note_groups)
-    if summary.failure_rate_upper_bound is not None:
-        bound = format_percent(summary.failure_rate_upper_bound)
+    notes += [f"known: {line}" for line in summary.known.lines(summary.runs_with_verdict)]
+    notes += [f"faults that met the work of {system.system}: {system.describe()}" for system in summary.exposure]
+    if summary.runs_with_verdict and not summary.failed:
         verdict, caveat = verdict_without_failures(sweep, summary)
-        notes.append(f"{STATUS_LABELS[verdict]}: with 95% confidence fewer than {bound} of seeds fail{caveat}")
+        notes.append(f"{STATUS_LABELS[verdict]}: {format_confidence(summary)}{caveat}")
     if summary.skip_counts:
         notes.append(f"skipped {format_skipped(summary)}")
     notes += [f"{len(group):,} unknown: {group[0].detail} (seed {group[0].seed})" for group in summary.unknown_runs]

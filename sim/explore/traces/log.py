@@ -10,6 +10,7 @@ from sim.checks.notation import format_arguments, format_name, format_short
 from sim.checks.verdict import Verdict
 from sim.execution.result import FiredFault, Run
 from sim.explore.fault_words import describe_fired
+from sim.output.error_text import without_colours
 from sim.world.units import format_count, format_ns
 
 _BEFORE, _AFTER = 6, 6
@@ -32,7 +33,7 @@ def log_of(run: Run) -> list[LogLine]:
     """Return the log, which is empty if no node printed anything."""
     if not run.printed:
         return []
-    lines = [LogLine(t_ns, node, f"| {line}") for t_ns, node, line in run.printed]
+    lines = [LogLine(t_ns, node, f"| {without_colours(line)}") for t_ns, node, line in run.printed]
     awaited = {entry["id"]: after.get("output") for entry in run.plan if isinstance(after := entry.get("after"), dict)}
     for fault in run.fired:  # within an instant, a fault precedes its effects, and follows the line that it waited for
         name, text = f"{fault.kind} {', '.join(fault.targets)}", awaited.get(fault.id)

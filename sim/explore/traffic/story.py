@@ -17,6 +17,7 @@ from sim.execution.result import FiredFault, Run
 from sim.explore.fault_words import describe_fired
 from sim.explore.traces.log import operation_lines
 from sim.explore.traffic.connections import Connection, Exchange, exchanges_of, shortened
+from sim.output.error_text import without_colours
 from sim.world.units import SECOND, format_count, format_ns
 
 _WORD = re.compile(r"[\w/.-]*\w")
@@ -43,8 +44,22 @@ class Sighting:
 
 
 @dataclass(frozen=True)
+class Blame:
+    """What reruns have shown: the faults that the failure needs, and those that it does not."""
+
+    needed: tuple[FiredFault, ...] = ()
+    cleared: tuple[FiredFault, ...] = ()
+
+    def is_undecided(self, fault: FiredFault) -> bool:
+        return fault not in self.needed and fault not in self.cleared
+
+
+NO_BLAME = Blame()
+
+
+@dataclass(frozen=True)
 class Story:
-    """Where a value was seen. `faults` are those on its way, the one nearest to `last` first."""
+    """Where a value was seen. `faults` are the needed ones, then others on its way; the nearest to `last` lead."""
 
     value: str
     ids: tuple[str, ...]
@@ -53,6 +68,7 @@ class Story:
     last: Sighting | None
     """The last time that a node did something new with it."""
     faults: tuple[FiredFault, ...]
+    has_cleared_faults: bool = False
 
     @property
     def conclusion(self) -> str:
@@ -60,7 +76,7 @@ class Story:
             return f"no node was seen with {self.value}; it may travel encrypted or compressed"
         text = f"its last new step was at {format_ns(self.last.t_ns)} on {self.last.node}"
         if not self.faults:
-            return f"{text}; no fault hit a node on its way"
+            return f"{text}; no fault {'that it needs ' if self.has_cleared_faults else ''}hit a node on its way"
         fault = self.faults[0]
         order = "then" if fault.inject_ns >= self.last.t_ns else "before that"
         return f"{text}; {order}, at {format_ns(fault.inject_ns)}, came the {describe_fired(fault)}"
@@ -109,7 +125,9 @@ class _Search:
             sighting = Sighting(one.t_ns, one.ends[0], "", one.first.utterance.kind or one.ends[1], one)
             self.entries.append((sighting, one.first.text, one.reply.text if one.reply else ""))
         for t_ns, node, line in run.printed:
-            self.entries.append((Sighting(t_ns, node, f"| {shortened(line)}", re.sub(r"\d+", "", line)), line, ""))
+            self.entries.append(
+                (Sighting(t_ns, node, f"| {shortened(without_colours(line))}", re.sub(r"\d+", "", line)), line, "")
+            )
         self.entries.sort(key=lambda entry: entry[0].t_ns)
         self._counts = Counter(sighting.kind for sighting, _, _ in self.entries)
         self._replies = Counter((sighting.kind, reply) for sighting, _, reply in self.entries)
@@ -151,7 +169,7 @@ class _Search:
         return match[1] if match and is_new and re.search(r"\d", match[1]) and pattern.search(_decoded(sent)) else ""
 
 
-def story_of(run: Run, connections: Sequence[Connection], value: str) -> Story:
+def story_of(run: Run, connections: Sequence[Connection], value: str, blame: Blame = NO_BLAME) -> Story:
     search, pattern = _Search(run, connections), pattern_of(value)
     found, ids = search.follow(value)
     seen = [_told(search.entries[index][0], found[index], run) for index in sorted(found)]
@@ -163,19 +181,22 @@ def story_of(run: Run, connections: Sequence[Connection], value: str) -> Story:
     ]
     firsts = {one.kind: one for one in reversed(on_way)}
     last = max(firsts.values(), key=lambda one: one.t_ns, default=None)
-    faults = () if last is None else _faults_on(run, on_way, last)
+    faults = tuple(sorted(blame.needed, key=lambda one: 0 if last is None else abs(one.inject_ns - last.t_ns)))
+    faults += () if last is None else _faults_on(run, on_way, last, blame)
     lines = list(_without_repetitions(seen))
     lines += _rest_of_transactions(lines, run)
     lines = [*_calls(ops), *lines, *(line for fault in faults for line in _fault_lines(fault))]
-    return Story(value, tuple(ids), tuple(sorted(lines, key=lambda one: one.t_ns)), last, faults)
+    return Story(value, tuple(ids), tuple(sorted(lines, key=lambda one: one.t_ns)), last, faults, bool(blame.cleared))
 
 
 def _is_step(entry: tuple[Sighting, str, str], name: str, run: Run) -> bool:
-    """Whether a node has passed the value on. It is no step if it only comes back in a query, or `verify` asks."""
+    """Whether a node has passed the value on. A query's result is no step, nor is any work for `verify`."""
     sighting, sent, _ = entry
-    is_verify = sighting.node in run.clients and sighting.t_ns > max(
-        (op.ret_ns or op.call_ns + SECOND for op in run.history.ops), default=0
-    )
+    if run.verify_start_ns is not None:
+        is_verify = sighting.t_ns >= run.verify_start_ns
+    else:  # earlier releases did not save that time
+        ends = (op.ret_ns or op.call_ns + SECOND for op in run.history.ops)
+        is_verify = sighting.node in run.clients and sighting.t_ns > max(ends, default=0)
     return not is_verify and pattern_of(name).search(_decoded(sent)) is not None
 
 
@@ -219,7 +240,7 @@ def _rest_of_transactions(seen: list[Sighting], run: Run) -> list[Sighting]:
     return [_told(Sighting(one.t_ns, one.ends[0], "", exchange=one), "", run) for one in rest]
 
 
-def _faults_on(run: Run, way: list[Sighting], last: Sighting) -> tuple[FiredFault, ...]:
+def _faults_on(run: Run, way: list[Sighting], last: Sighting, blame: Blame) -> tuple[FiredFault, ...]:
     """Return the faults that hit a node of the value's way, and had not ended long before the value set out."""
     nodes = {node for one in way for node in (one.exchange.ends if one.exchange else (one.node,))}
     since, until = (
@@ -227,7 +248,7 @@ def _faults_on(run: Run, way: list[Sighting], last: Sighting) -> tuple[FiredFaul
         max((one.at_ns or run.virtual_ns for one in run.failed), default=run.virtual_ns),
     )
     faults = [one for one in run.fired if _hits(one, nodes) and (one.heal_ns or run.virtual_ns) >= since]
-    faults = [one for one in faults if one.inject_ns <= max(until, last.t_ns)]
+    faults = [one for one in faults if one.inject_ns <= max(until, last.t_ns) and blame.is_undecided(one)]
     return tuple(sorted(faults, key=lambda one: abs(one.inject_ns - last.t_ns))[:_FAULTS_MAX])
 
 
@@ -249,7 +270,7 @@ class Ceased:
     fault: FiredFault
 
 
-def ceased_requests(run: Run, connections: Sequence[Connection]) -> list[Ceased]:
+def ceased_requests(run: Run, connections: Sequence[Connection], blame: Blame = NO_BLAME) -> list[Ceased]:
     """Return the latest few of each node. The silence must be long, and begin while clients still made calls."""
     kinds: dict[tuple[tuple[str, str], str], list[Exchange]] = {}
     for one in exchanges_of(connections):
@@ -257,11 +278,12 @@ def ceased_requests(run: Run, connections: Sequence[Connection]) -> list[Ceased]
             kinds.setdefault((one.ends, one.first.utterance.kind), []).append(one)
     busy_until = max((op.call_ns for op in run.history.ops), default=run.virtual_ns)
     by_node: dict[str, list[Ceased]] = {}
+    faults = [one for one in run.fired if one not in blame.cleared]
     for sent in sorted(kinds.values(), key=lambda sent: sent[-1].t_ns):
         last, gaps = sent[-1], [later.t_ns - one.t_ns for one, later in pairwise(sent)]
         if len(gaps) < 2 or _is_handshake(sent) or last.t_ns + max(3 * max(gaps), SECOND) > busy_until:
             continue
-        near = [one for one in run.fired if _hits(one, last.ends) and abs(one.inject_ns - last.t_ns) <= 2 * max(gaps)]
+        near = [one for one in faults if _hits(one, last.ends) and abs(one.inject_ns - last.t_ns) <= 2 * max(gaps)]
         if near:
             line = _told(Sighting(last.t_ns, last.ends[0], "", last.first.utterance.kind, last), "", run)
             notes = (f"the last of {format_count(len(sent), 'request')}", last.connection.describe_end(run.virtual_ns))
@@ -277,8 +299,12 @@ def _is_handshake(sent: list[Exchange]) -> bool:
     return lasts and all(one in one.connection.exchanges[:_HANDSHAKE_MAX] for one in sent)
 
 
-def suspected_faults(run: Run, story: Story | None, ceased: Sequence[Ceased]) -> list[FiredFault]:
-    """Return a few faults, the likeliest cause first. Without any lead, these are the last ones."""
+def suspected_faults(
+    run: Run, story: Story | None, ceased: Sequence[Ceased], blame: Blame = NO_BLAME
+) -> list[FiredFault]:
+    """Return the needed faults and a few others, the likeliest cause first. Without a lead, those are the last ones."""
     faults = [*(story.faults[:1] if story else ()), *(one.fault for one in reversed(ceased))]
     faults += story.faults if story and story.last else run.fired[::-1]
-    return list({(one.id, one.inject_ns): one for one in faults}.values())[:_FAULTS_MAX]
+    ranked = {(one.id, one.inject_ns): one for one in (*faults, *blame.needed)}.values()
+    others = [one for one in ranked if blame.is_undecided(one)]
+    return [*(one for one in ranked if one in blame.needed), *others[:_FAULTS_MAX]]

@@ -38,7 +38,7 @@ from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs import files
 from sim.programs.linux.fs.disk_fs import DiskFileSystem
 from sim.programs.linux.fs.generated import Tree
-from sim.programs.linux.fs.vfs import Directory, VNode
+from sim.programs.linux.fs.vfs import Directory, Regular, VNode
 from sim.programs.linux.net import sockets
 from sim.programs.linux.net.inet import InetSocket
 from sim.programs.linux.net.unix import UnixSocket
@@ -127,6 +127,8 @@ class LinuxKernel:
         """By the handle under which `machine` knows them."""
         self.unix_names: dict[VNode | bytes, UnixSocket] = {}
         self.fifos: dict[VNode, pipes.Pipe] = {}
+        self.xml_files: dict[int, dict[str, Regular]] = {}
+        """For the sessions of test commands, the XML files that they have opened for writing, by path."""
         self.extra_files: dict[str, Tree] = {}
         """Further entries of /dev, by their paths."""
         self.mount_points: dict[str, str] = {}

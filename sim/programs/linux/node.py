@@ -354,6 +354,7 @@ class LinuxNode(Supervised):
         words = [name, *arguments[1:]]
         attempt = CommandAttempt(self._kernel, self._data, path, words, self._environment(), self._print)
         self._test_sessions.add(attempt.process.pid)
+        self._kernel.xml_files[attempt.process.pid] = attempt.xml_files
         cpu_affinity.pin(attempt.process.real.pid)
         self._node._world.at(self._node._world.now, self._wake)
         return attempt

@@ -9,7 +9,7 @@ from urllib.parse import quote, urlsplit
 
 from sim.programs.health import excerpt
 from sim.programs.linux import processes
-from sim.programs.linux.fs.vfs import Directory
+from sim.programs.linux.fs.vfs import Directory, Regular
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.standard_files import Input, Output
 from sim.programs.linux.tasks import Process
@@ -78,6 +78,8 @@ class CommandAttempt(Attempt):
         environment: Mapping[str, str],
         log: Callable[[bytes], None] = lambda _: None,
     ) -> None:
+        self.xml_files: dict[str, Regular] = {}
+        """What a test command may have written as its report."""
         self._output = bytearray()
         self._log = log
         self._partial_line = b""
@@ -91,10 +93,14 @@ class CommandAttempt(Attempt):
         lines, newline, self._partial_line = (self._partial_line + data).rpartition(b"\n")
         self._log(lines + newline)
 
+    def lines(self) -> list[str]:
+        """Return the end of its output."""
+        return decode_output(bytes(self._output)).splitlines()
+
     def poll(self) -> None:
         if (status := self.process.status) is not None:
             self._receive(b"\n" if self._partial_line else b"")
-            words = excerpt(decode_output(bytes(self._output)).splitlines())
+            words = excerpt(self.lines())
             self.outcome = f"status {os.waitstatus_to_exitcode(status)}{words and f': {words}'}" if status else ""
 
     def close(self) -> None:

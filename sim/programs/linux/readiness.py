@@ -5,6 +5,7 @@ import shlex
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from sim.output.error_text import without_colours
 from sim.programs.linux.command import Probe
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.probes import Attempt, CommandAttempt, HttpAttempt
@@ -110,7 +111,8 @@ class Readiness:
         if attempt.outcome == "":
             program._become_ready()
         else:
-            self.last_failure = attempt.outcome or f"no answer within {format_ns(self._probe.timeout_ns)}"
+            silence = f"no answer within {format_ns(self._probe.timeout_ns)}"
+            self.last_failure = without_colours(attempt.outcome or silence)
             growing = min(_PAUSE_MIN + (now - self._launched_at) // 4, _PAUSE_MAX)
             self._timer.reset(self._probe.interval_ns or growing)
         program._wake()

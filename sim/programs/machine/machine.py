@@ -67,6 +67,8 @@ class Machine:
         """The modes of the active `dns` faults."""
         self.timeouts: set[int] = set()
         """Those that its programs were seen to set, in ns."""
+        self.contacts = 0
+        """How often its programs have accepted a connection, or tried to connect or send to another host."""
         self.pid = 0
         """The id of the latest process."""
         self.addresses = Addresses(self.world.nodes, self.world.setting.programs.aliases)
@@ -421,6 +423,7 @@ class Machine:
         return 0
 
     def accept(self, handle: int) -> None:
+        self.contacts += 1
         self._ports["tcp"][handle].accept_queue.pop(0)
 
     def stop_listening(self, handle: int) -> None:
@@ -448,6 +451,8 @@ class Machine:
             self._notify_program(handle, "error", errno.EADDRNOTAVAIL)
             return 0
 
+        self._report_contact(to)
+
         def send_on_node(to: str, segment: Segment) -> None:
             if isinstance(segment, Syn):
                 self._send_between(to, segment, source_host, host)
@@ -465,6 +470,7 @@ class Machine:
         if connection is not None:
             self._reported_send_space[handle] -= len(data)
             connection.write(data)
+            self._report_contact(connection.peer)
             for observer in self.world.send_observers:
                 observer(self.node.name, connection.peer, data)
             if self._reported_send_space.get(handle, 0) <= 0:
@@ -539,6 +545,7 @@ class Machine:
         host, port = destination
         source_host, source_port = source
         to = self.addresses.node_at(host, self.node.name)
+        self._report_contact(to)
         if to is not None:
             self._send_between(to, Datagram(port, source_port, to_payload(data)), source_host, host)
         elif destination == (NAME_SERVER, name_server.PORT) and self.can_resolve():
@@ -550,6 +557,12 @@ class Machine:
             self._deliver_datagram(reply, (NAME_SERVER, name_server.PORT), *asker)
 
     # Output to the program and to the network.
+
+    def _report_contact(self, peer: str | None) -> None:
+        self.contacts += peer != self.node.name
+        if peer is not None and peer in self.world.nodes:
+            for observer in self.world.contact_observers:
+                observer(self.node.name, peer)
 
     def _notify_program(self, handle: int, event: str, *arguments: Any) -> None:
         if self.program is not None:

@@ -9,6 +9,7 @@ import os
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any, Literal
 
 import msgspec
@@ -100,13 +101,13 @@ class Assertions(Check):
     per_system = False
 
     def __init__(self) -> None:
-        self._violation: Emitted[Asserted] | None = None
+        self._violations: dict[str, Emitted[Asserted]] = {}  # the first of each message
         self._evaluated: dict[str, bool] = {}  # by the message of each `always`
         self._reached: dict[str, int] = {}  # by the message of each `sometimes`
 
     @property
     def violated(self) -> bool:
-        return self._violation is not None
+        return bool(self._violations)
 
     @sees(Asserted)
     def on_asserted(self, emitted: Emitted[Asserted]) -> None:
@@ -115,8 +116,8 @@ class Assertions(Check):
             self._reached[event.message] = self._reached.get(event.message, 0) + bool(event.holds)
             return
         self._evaluated[event.message] = self._evaluated.get(event.message, False) or event.holds is not None
-        if event.holds is False and self._violation is None:
-            self._violation = emitted
+        if event.holds is False:
+            self._violations.setdefault(event.message, emitted)
 
     def verdicts(self, record: RunRecord) -> Iterator[Verdict]:
         if self._evaluated:
@@ -129,15 +130,15 @@ class Assertions(Check):
                 yield Verdict(name, "unknown", "not reached in this run", "landmark", idle=True)
 
     def conclude(self, record: RunRecord) -> Verdict:  # noqa: ARG002
-        first, held = self._violation, sum(self._evaluated.values())
-        if first is not None:
-            event = first.event
-            where = f"on {first.node} at {format_ns(first.t_ns)}"
-            parts = (event.place, f"{event.message!r} fails {where}", _readable(event.details))
-            return Verdict(
-                self.name, "fail", ": ".join(filter(None, parts)), at_ns=first.t_ns, evidence=(first.record,),
-                variant=event.message,
-            )  # fmt: skip
+        if self._violations:
+            first, *further = map(self._failure, self._violations.values())
+            return replace(first, further=tuple(further))
+        held = sum(self._evaluated.values())
         unreached = f", {len(self._evaluated) - held} not reached" if held < len(self._evaluated) else ""
         detail = f"{format_count(held, 'assertion')} held{unreached}"
         return Verdict(self.name, "pass" if held else "unknown", detail, work=held, idle=not held)
+
+    def _failure(self, emitted: Emitted[Asserted]) -> Verdict:
+        event, where = emitted.event, f"on {emitted.node} at {format_ns(emitted.t_ns)}"
+        detail = ": ".join(filter(None, (event.place, f"{event.message!r} fails {where}", _readable(event.details))))
+        return Verdict(self.name, "fail", detail, at_ns=emitted.t_ns, evidence=(emitted.record,), variant=event.message)

@@ -93,7 +93,7 @@ def _classes(module: str, name: str, depth: int) -> Iterator[ast.ClassDef | None
     """Yield a class after its bases, and None for each that is not found. The standard library is left out."""
     if module.partition(".")[0] in sys.stdlib_module_names or name == "object":
         return
-    path = _source_of(module) if depth else None
+    path = source_of(module) if depth else None
     yield from [None] if path is None else _classes_in(path, module, name, depth)
 
 
@@ -122,7 +122,7 @@ def _classes_in(path: Path, module: str, name: str, depth: int) -> Iterator[ast.
         yield None
 
 
-def _source_of(module: str) -> Path | None:
+def source_of(module: str) -> Path | None:
     folders: Sequence[str] | None = None
     origin = None
     for part in module.split("."):

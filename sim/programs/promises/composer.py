@@ -8,30 +8,34 @@ A command is a further process of the node that has its file.
 import os
 import shlex
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sim.checks.check import Check, RunRecord, sees
-from sim.checks.verdict import Verdict
+from sim.output.error_text import last_error
 from sim.output.suggestions import did_you_mean
-from sim.programs.events import CommandEnded, CommandStarted
+from sim.programs.events import CommandEnded, CommandResults, CommandStarted
 from sim.programs.linux.calls import Errno
 from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.probes import CommandAttempt
 from sim.programs.machine.machine import Machine
+from sim.programs.promises.junit_reports import REPORT_BYTES_MAX, results_of
 from sim.programs.startup import POLL_INTERVAL
-from sim.world.message import Emitted
-from sim.world.units import MS, format_count, format_ns
+from sim.world.units import MS, SECOND
 
 if TYPE_CHECKING:
     from sim.world.world import World
 
 KINDS: Final = ("first", "parallel_driver", "serial_driver", "singleton_driver", "anytime", "eventually", "finally")
 FIRST, PARALLEL, SERIAL, SINGLETON, ANYTIME, EVENTUALLY, FINALLY = KINDS
-_DRIVERS = (PARALLEL, SERIAL, SINGLETON)
+DRIVERS = (PARALLEL, SERIAL, SINGLETON)
 _CLOSING = (EVENTUALLY, FINALLY)
 _LEADS = tuple(MS << power for power in range(3, 12))
 """How long before a drawn fault a singleton driver starts. It may be over in a few simulated ms."""
+_STARTS_UNDER_FAULTS = 3
+_SHORT_LEADS = (0, 20 * MS, 40 * MS, 160 * MS)
+_PAUSES_AFTER_FAULTS = (0, 5 * SECOND, 30 * SECOND)
+"""The pause before each attempt of a singleton that must pass after the faults. A service may reconnect slowly."""
 
 
 class Options(NamedTuple):
@@ -45,6 +49,7 @@ class Options(NamedTuple):
     every_ns: int
     awaits_setup: bool
     listed: "Sequence[Planned] | None"
+    may_fail_under_faults: bool = False
 
 
 class Planned(NamedTuple):
@@ -82,6 +87,9 @@ class Composer:
         self._running: list[_Running] = []
         self._next: dict[Iterator[Planned], Planned | None] = {}  # of the drivers, and of `anytime_`
         self._has_failed = self._has_lost_driver = False
+        self._excusable: Sequence[str] = ("failed", "unfinished", "killed") if options.may_fail_under_faults else ()
+        """The outcomes that do not count now, if there has been a fault."""
+        self._last_outcome = ""
         self.started: list[Planned] = []
 
     # Before the faults.
@@ -110,7 +118,7 @@ class Composer:
                 raise CannotTest(f"{one.node} has no test command {one.name}{hint}")
         if options.listed is not None:
             return sorted(options.listed, key=lambda one: one.at_ns)
-        templates = sorted({os.path.dirname(one.name) for one in found if one.kind in (*_DRIVERS, ANYTIME)})
+        templates = sorted({os.path.dirname(one.name) for one in found if one.kind in (*DRIVERS, ANYTIME)})
         if not templates:
             raise CannotTest(f"no running node has a driver, such as {options.folder}/main/parallel_driver_load")
         if options.template not in ("", *templates):
@@ -138,9 +146,13 @@ class Composer:
 
     def drive(self, until_ns: int, drawn_fault_times: Sequence[int]) -> None:
         """Start drivers and `anytime_` commands until this time of the scenario."""
-        drivers, monitors = self._of_kinds(*_DRIVERS), self._of_kinds(ANYTIME)
+        drivers, monitors = self._of_kinds(*DRIVERS), self._of_kinds(ANYTIME)
         if self._options.listed is not None:
             queues = [iter(drivers), iter(monitors)]
+        elif self._options.may_fail_under_faults:
+            chosen_times = self._random.sample(drawn_fault_times, min(len(drawn_fault_times), _STARTS_UNDER_FAULTS))
+            starts = sorted(max(0, at_ns - self._random.choice(_SHORT_LEADS)) for at_ns in chosen_times or [0])
+            queues = [iter([drivers[0]._replace(at_ns=at_ns) for at_ns in starts])]
         elif drivers and (chosen := self._random.choice(drivers)).kind == SINGLETON:
             times = drawn_fault_times or [0]
             at_ns = max(self._random.choice(times) - self._random.choice(_LEADS), min(times))
@@ -178,21 +190,46 @@ class Composer:
     def finish(self, limit_ns: int) -> Iterator[int]:
         """The epilogue. `eventually_` kills the drivers, and `finally_` needs all to have ended by themselves."""
         world = self._world
-        if not any(one.kind in _DRIVERS for one in self.started):
+        if self._options.may_fail_under_faults:
+            yield from self._repeat_after_faults(limit_ns)
+            return
+        if not any(one.kind in DRIVERS for one in self.started):
             for due in self._next.values():
-                if due is not None and due.kind in _DRIVERS:
+                if due is not None and due.kind in DRIVERS:
                     self._report(due, "unfinished", "it could not start before the end of the run; see `tests.spare`")
         self._next = {}
         closing = self._of_kinds(*([EVENTUALLY] if self._has_lost_driver else _CLOSING))
         last = self._world.stream("tests", "last").choice(closing) if closing else None
         if last is not None and last.kind == EVENTUALLY:
-            self._stop(_DRIVERS, "killed", f"{last.name} began")
-        yield from self._await(_DRIVERS, world.now + limit_ns, "limits.verify")
+            self._stop(DRIVERS, "killed", f"{last.name} began")
+        yield from self._await(DRIVERS, world.now + limit_ns, "limits.verify")
         if last is not None and (last.kind == EVENTUALLY or not self._has_lost_driver):
             yield from self._run_alone(last, world.now + limit_ns, "limits.verify")
         elif skipped := self._of_kinds(FINALLY):
             self._report(skipped[0], "unfinished", "it may not start, because a driver was killed; see `tests.spare`")
         yield from self._await(KINDS, world.now + limit_ns, "limits.verify")
+
+    def _repeat_after_faults(self, limit_ns: int) -> Iterator[int]:
+        """Let the singleton end, and then run it again until it passes."""
+        world, self._next = self._world, {}
+        yield from self._await(DRIVERS, world.now + limit_ns, "limits.verify")
+        self._excusable = ("failed",)
+        for number, pause_ns in enumerate(_PAUSES_AFTER_FAULTS, 1):
+            yield world.now + pause_ns
+            if number == len(_PAUSES_AFTER_FAULTS):
+                self._excusable = ()
+            yield from self.run_singleton(limit_ns)
+            if self._last_outcome != "excused":
+                break
+            world.notes["tests after faults"] = "the tests failed at their first attempt after all faults had healed"
+
+    def run_singleton(self, limit_ns: int) -> Iterator[int]:
+        """Run it once, outside the plan of commands."""
+        planned = list(self.started)
+        yield from self._run_alone(
+            Planned(SINGLETON, self._options.driver), self._world.now + limit_ns, "limits.verify"
+        )
+        self.started = planned
 
     # Processes.
 
@@ -230,9 +267,10 @@ class Composer:
         for one in list(self._running):
             one.attempt.poll()
             if one.attempt.outcome is not None:
+                self._world.record_event(self._world.nodes[one.planned.node], _results_of(one.attempt))
                 self._report(one.planned, "failed" if one.attempt.outcome else "passed", one.attempt.outcome)
             elif not one.actor.is_running:
-                outcome = "killed" if one.planned.kind in (*_DRIVERS, ANYTIME) else "unfinished"
+                outcome = "killed" if one.planned.kind in (*DRIVERS, ANYTIME) else "unfinished"
                 self._report(one.planned, outcome, "its node stopped")
             else:
                 continue
@@ -250,52 +288,18 @@ class Composer:
         return shlex.join(self._options.singleton) or planned.name
 
     def _report(self, planned: Planned, outcome: str, detail: str) -> None:
+        if outcome in self._excusable and self._world.has_seen_fault:
+            outcome = "excused"
+        self._last_outcome = outcome
         self._has_failed |= outcome != "passed"
-        self._has_lost_driver |= planned.kind in _DRIVERS and outcome not in ("passed", "failed")
+        self._has_lost_driver |= planned.kind in DRIVERS and outcome not in ("passed", "failed")
         event = CommandEnded(self._title(planned), planned.kind, outcome, detail)
         self._world.record_event(self._world.nodes[planned.node], event)
 
 
-class CommandsSucceed(Check):
-    """Every test command that ends by itself does so with status 0, and one does after a fault."""
-
-    name = "test-commands"
-    per_system = False
-
-    def __init__(self) -> None:
-        self._ends: dict[str, list[Emitted[CommandEnded]]] = {
-            "passed": [],
-            "failed": [],
-            "killed": [],
-            "unfinished": [],
-        }
-
-    @property
-    def violated(self) -> bool:
-        return bool(self._ends["failed"])
-
-    @sees(CommandEnded)
-    def on_ended(self, emitted: Emitted[CommandEnded]) -> None:
-        self._ends[emitted.event.outcome].append(emitted)
-
-    def conclude(self, record: RunRecord) -> Verdict:
-        passed, failed, killed, unfinished = self._ends.values()
-        for end in failed:
-            detail = f"{end.event.command} on {end.node} ends at {format_ns(end.t_ns)} with {end.event.detail}"
-            return Verdict(self.name, "fail", detail, at_ns=end.t_ns, evidence=(end.record,), variant=end.event.command)
-        for end in unfinished:
-            return Verdict(self.name, "unknown", f"{end.event.command} on {end.node} did not end; {end.event.detail}")
-        tests = [end for end in passed if end.event.kind != FIRST]
-        if not tests:
-            return Verdict(
-                self.name, "unknown", "no test command ran to its end" + "; see `tests.spare`" * bool(killed)
-            )
-        if any(end.event.kind in _DRIVERS for end in killed) and all(end.event.kind == ANYTIME for end in tests):
-            return Verdict(self.name, "unknown", "every driver was killed with its node; see `tests.spare`")
-        if record.faults and tests[-1].t_ns < (since_ns := min(fault.since_ns for fault in record.faults)):
-            detail = f"the last command ended at {format_ns(tests[-1].t_ns)}, before the first fault"
-            return Verdict(self.name, "unknown", f"{detail} at {format_ns(since_ns)}; let the faults come sooner")
-        detail = f"{format_count(len(passed), 'command')} ended with status 0" + f", {len(killed)} killed" * bool(
-            killed
-        )
-        return Verdict(self.name, "pass", detail, work=len(passed))
+def _results_of(attempt: CommandAttempt) -> CommandResults:
+    documents = []
+    for file in attempt.xml_files.values():
+        with suppress(Errno):
+            documents.append(file.read(0, min(file.size(), REPORT_BYTES_MAX)))
+    return results_of(documents, last_error(attempt.lines()))

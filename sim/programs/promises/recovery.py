@@ -10,9 +10,20 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import Verdict, nothing_judged
+from sim.output.error_text import error_gist, last_error
 from sim.programs.health import AT_ONCE, Health
+from sim.programs.promises.crash_loops import CrashLoop
+from sim.programs.promises.server_errors import FrequentError, frequent_errors
 from sim.programs.promises.workload import WorkloadRunner
-from sim.programs.startup import POLL_INTERVAL, back_off, condition_of, has_ended, health_of_servers, waits_for_others
+from sim.programs.startup import (
+    POLL_INTERVAL,
+    back_off,
+    condition_of,
+    has_ended,
+    health_of_servers,
+    keeps_exiting,
+    waits_for_others,
+)
 from sim.programs.supervised import Supervised
 from sim.world.operations import OperationRow
 from sim.world.script import Script
@@ -25,6 +36,7 @@ if TYPE_CHECKING:
 NAME: Final = "recovery"
 _STARTED_WELL = 10 * SECOND
 """How long a restarted program must stay up if nothing else shows that it works. Docker's restart policy takes 10 s."""
+_ERRORS_MAX = 3
 _TIMEOUTS_MIN = 3
 """The wait lasts this many timeouts at least. A call from before the healing may use up the first."""
 _REJECTED = "rejected"
@@ -42,14 +54,24 @@ class _Problem(NamedTuple):
     is_final: bool = False
     rejections: frozenset[tuple[str, str]] = frozenset()
     """Each verb with its last error, if these operations raise and none times out."""
+    error: str = ""
+    """What the last operation raised."""
 
 
 class Recovery:
     """Waits for and judges the systems of real programs. `scripts` holds the workloads of each of them."""
 
     def __init__(
-        self, world: "World", scripts: Mapping[str, Sequence[Script]], faults: Sequence[FaultSpan], limit_ns: int
+        self,
+        world: "World",
+        scripts: Mapping[str, Sequence[Script]],
+        faults: Sequence[FaultSpan],
+        limit_ns: int,
+        *,
+        backs_off: bool = False,
     ) -> None:
+        self._backs_off = backs_off
+        self._loops: dict[str, CrashLoop] = {}
         self._world, self._scripts, self._faults = world, scripts, faults
         self._timeouts_ns = {script.client: script.timeout_ns for own in scripts.values() for script in own}
         self._limit_ns = max(limit_ns, _TIMEOUTS_MIN * max(self._timeouts_ns.values(), default=0))
@@ -115,8 +137,13 @@ class Recovery:
             return
         back_off(world, enabled=True)
         incarnations = {node: node.incarnation for node in self._servers()}
+        if self._backs_off:
+            self._loops = {node.name: CrashLoop(node, began + self._limit_ns) for node in self._servers()}
         while self._look(is_last=world.now >= began + self._limit_ns) or self._awaits_only_uptime(incarnations):
-            yield world.now + max(POLL_INTERVAL, (world.now - began) // 50 // MS * MS)
+            is_on_trial = any(loop.is_on_trial for loop in self._loops.values())
+            yield world.now + max(POLL_INTERVAL, 0 if is_on_trial else (world.now - began) // 50 // MS * MS)
+        for loop in self._loops.values():
+            loop.end_trial()
         back_off(world, enabled=False)
         for system in self._scripts:
             for client in self._clients(system):
@@ -125,6 +152,8 @@ class Recovery:
 
     def _look(self, *, is_last: bool) -> bool:
         """Update the problems, and return whether to go on waiting. Clients work while their system has one."""
+        for loop in self._loops.values():
+            loop.look()
         servers = sorted(self._servers().items(), key=lambda item: waits_for_others(item[0]))
         self._problems = list(filter(None, (self._server_problem(*item, is_last=is_last) for item in servers)))
         for system in self._scripts:
@@ -132,14 +161,17 @@ class Recovery:
             self._problems += filter(None, [problem])
             for client in self._clients(system):
                 if problem is not None and client.script is not None and _goes_on(client.script):
-                    client.probe()
+                    client.probe(self._began_ns + self._limit_ns if self._backs_off else None)
                 else:
                     client.stop_probing()
         is_blocked = any(has_ended(node) and not _is_ready(node) and not health.has_worked for node, health in servers)
+        is_blocked |= any(loop.is_hopeless for loop in self._loops.values())
         return not (is_last or is_blocked or all(problem.is_final for problem in self._problems))
 
     def _awaits_only_uptime(self, incarnations: "Mapping[Node, int]") -> bool:
         """A server that was ready in time may show beyond the limit that it stays up, unless it exits in a loop."""
+        if any(loop.is_hopeless for loop in self._loops.values()):
+            return False
         limit_ns = self._began_ns + self._limit_ns
         timely = {
             node.name
@@ -171,7 +203,10 @@ class Recovery:
         if any(node.name in fault.damaged for fault in self._faults):
             text = f"{condition_of(node)}; a fault has damaged its disk, so it may be right not to start"
             return _Problem(node.name, text, "", is_final=True)
-        variant = "exits" if last is not None and node.incarnation - last.incarnation <= 1 else "not-ready"
+        variant = "exits" if keeps_exiting(node) else "not-ready"
+        if node.name in self._loops and self._loops[node.name].is_hopeless:
+            reason = "its starts change no file, contact nobody, and fail at a later time too, so the wait ended early"
+            return _Problem(node.name, f"{condition_of(node)}; {reason}", variant, is_final=True)
         return _Problem(node.name, condition_of(node), variant, is_final=has_ended(node))
 
     def _has_been_signalled(self, node: "Node", actor: Supervised) -> bool:
@@ -182,6 +217,8 @@ class Recovery:
     def _has_stayed_up(self, node: "Node", health: Health, *, is_last: bool) -> bool:
         """Whether it is ready, and has been so for long enough not to be in a loop of crashes."""
         actor, last = node.actor, health.last_exit
+        if node.name in self._loops and self._loops[node.name].is_on_trial:
+            return False
         if last is not None and not last.is_failure and (last.ready_ns or 0) >= self._began_ns:
             return True  # it has been ready during the wait, and ends and is restarted by design
         if not isinstance(actor, Supervised) or actor.ready_ns is None:
@@ -225,7 +262,8 @@ class Recovery:
         text = f"has answered none of {what}" + (error and f"; the last raised {error}")
         latest = {row.f: row for row in rows}.values()
         rejections = frozenset((row.f, self._error_of(row)) for row in latest if not self._is_timeout(row))
-        return _Problem(system, text, variant, rejections=rejections if len(rejections) == len(latest) else frozenset())
+        rejections = rejections if len(rejections) == len(latest) else frozenset()
+        return _Problem(system, text, variant, rejections=rejections, error=error)
 
     def _error_of(self, row: OperationRow) -> str:
         """Return what a client's latest call of a verb raised."""
@@ -278,14 +316,37 @@ class Recovery:
             return self._success(when, has_excuses=bool(unsure))
         first, *others = (f"{one.subject} {one.text}" for one in dict.fromkeys((*troubles, *unsure)))
         detail = f"{when}, but at {format_ns(self._waited_until_ns)} {first}"
+        errors = self._server_errors(troubles[0].subject) if troubles[0].subject in self._scripts else []
+        detail += "".join(f"; {error.describe()}" for error in errors[:1])
+        others += [error.describe() for error in errors[1:_ERRORS_MAX]]
         if unsure:
             advice = "`recovery: {required: false}` says that this is expected"
             return Verdict(NAME, "unknown", detail, "liveness", because=(*others, advice))
         advice = f"`recovery: {{within: TIME}}` waits longer than {format_ns(self._limit_ns)}"
+        if any(loop.is_hopeless for loop in self._loops.values()):
+            others.append("`recovery: {back_off: false}` restarts it until the wait's limit")
         return Verdict(
             NAME, "fail", detail, "liveness", at_ns=self._waited_until_ns, variant=troubles[0].variant,
             because=(*others, *(self._remedies() or [advice] * (not troubles[0].is_final))),
+            identity=self._identity(troubles[0], errors),
         )  # fmt: skip
+
+    def _server_errors(self, system: str) -> list[FrequentError]:
+        """Return the most frequent error of each system since the healing, that of `system` first."""
+        errors = frequent_errors(self._world, self._healed_ns, min((one.since_ns for one in self._faults), default=0))
+        return sorted(errors, key=lambda error: error.system != system)
+
+    def _identity(self, problem: _Problem, errors: Sequence[FrequentError]) -> str:
+        """Name the system, how it fails, and its error message."""
+        if problem.subject in self._scripts:
+            own = (error.line for error in errors if error.system == problem.subject)
+            message = next(own, problem.error)
+            return ": ".join(filter(None, (f"{problem.subject} {problem.variant}", error_gist(message))))
+        node = self._world.nodes[problem.subject]
+        last = self._servers()[node].last_exit
+        output = node.actor.output() if isinstance(node.actor, Supervised) else []
+        message = f"{last.how}, {last.error}" if last and problem.variant == "exits" else last_error(output)
+        return ": ".join(filter(None, (f"{node.system} {problem.variant}", error_gist(message))))
 
     def _remedies(self) -> list[str]:
         down = {problem.subject for problem in self._problems if problem.variant == "exits"}

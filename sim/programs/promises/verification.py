@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from sim.checks.check import Check, RunRecord, sees
 from sim.checks.verdict import Verdict
 from sim.programs.events import Verified, VerifyBegan
+from sim.programs.promises.assertion_identity import assertion_identity
 from sim.programs.promises.client_class import read_client_class
 from sim.world.message import Emitted
 from sim.world.units import MS, format_ns
@@ -69,5 +70,6 @@ class Verify(Check):
             return Verdict(
                 self.name, "fail", detail, at_ns=self._outcome.t_ns, because=event.values,
                 evidence=(self._outcome.record,), variant=event.place,
+                identity=assertion_identity(event.place, event.text),
             )  # fmt: skip
         return Verdict(self.name, "pass" if event.outcome == "pass" else "unknown", detail)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
+from sim.output.error_text import without_colours
 from sim.programs.events import Verified
 from sim.programs.promises.client_class import read_client_class
 from sim.programs.promises.verification import verify_on
@@ -17,6 +18,7 @@ from sim.world.timer import Timer
 from sim.world.units import MS, SECOND
 
 _PROBE_GAP_MAX, _PROBE_GAP_AFTER_TIMEOUT_MAX = 1 * SECOND, 20 * SECOND
+_LAST_ROUND = 2 * SECOND
 _ABANDONED_CALLS_MAX = 1
 _FOR_SERVERS = "run this program with `command:` instead of `main:`"
 
@@ -42,6 +44,8 @@ class WorkloadRunner(Supervised):
         self._due_step: tuple[Any, ...] = ()
         self._is_parked = False  # whether a step is due, but the run's duration is over
         self._probing_since_ns: int | None = None
+        self._probe_until_ns: int | None = None
+        self._verbs_answered: set[str] = set()  # while it probes
         self._has_timed_out = False  # the last operation
         self._abandoned_calls = 0  # those of this process that have timed out
 
@@ -97,11 +101,13 @@ class WorkloadRunner(Supervised):
         if not self.has_verified:
             self._record_verified("error", location, f"it did not finish: {reason}", [])
 
-    def probe(self) -> None:
+    def probe(self, until_ns: int | None = None) -> None:
         """Go on with the workload, ever more slowly, to see whether the system answers again.
 
-        All verbs become equally likely, so that a rare one gets its chance too.
+        All verbs become equally likely, so that a rare one gets its chance too. If the wait's end is given,
+        the pauses grow without a cap. They begin anew when another verb succeeds, and shortly before that end.
         """
+        self._probe_until_ns = until_ns
         if self._probing_since_ns is None and self.has_started:
             self._probing_since_ns = self._node._world.now
             self._mix.update({verb: min(weight, 1) for verb, weight in self._mix.items()})
@@ -141,9 +147,19 @@ class WorkloadRunner(Supervised):
         age = world.now - world.origin if self.script.has_resumed() else self.clock.elapsed() - self._started_at
         wait = step.wait_ns if step.at_ns is None else step.at_ns - world.origin - age
         if self._probing_since_ns is not None:
-            gap_max = _PROBE_GAP_AFTER_TIMEOUT_MAX if self._has_timed_out else _PROBE_GAP_MAX
-            wait = min(10 * MS + (world.now - self._probing_since_ns) // 4, gap_max)
+            wait = self._probe_gap_ns(self._probing_since_ns)
         self._operation_timer.reset(max(0, wait))
+
+    def _probe_gap_ns(self, since_ns: int) -> int:
+        now = self._node._world.now
+        if self._probe_until_ns is None:
+            gap_max = _PROBE_GAP_AFTER_TIMEOUT_MAX if self._has_timed_out else _PROBE_GAP_MAX
+            return min(10 * MS + (now - since_ns) // 4, gap_max)
+        assert self.script is not None
+        last_round_ns = self._probe_until_ns - _LAST_ROUND - self.script.timeout_ns
+        if now >= last_round_ns:
+            return 10 * MS + (now - max(since_ns, last_round_ns)) // 3
+        return min(10 * MS + (now - since_ns) // 2, last_round_ns - now)
 
     def _shed_abandoned_calls(self) -> None:
         """A call that has timed out may go on retrying. Together, such calls could keep a system from recovering."""
@@ -174,6 +190,10 @@ class WorkloadRunner(Supervised):
         self._abandoned_calls += self._has_timed_out
         if outcome == "ok":
             operation.ok(result)
+            is_backing_off = self._probing_since_ns is not None and self._probe_until_ns is not None
+            if is_backing_off and operation._row.f not in self._verbs_answered:
+                self._verbs_answered.add(operation._row.f)
+                self._probing_since_ns = self._node._world.now
             self._node._world.notes.pop(f"errors of {self._node.system} {operation._row.f}", None)
         else:
             getattr(operation, outcome)()
@@ -181,7 +201,7 @@ class WorkloadRunner(Supervised):
     def _note_error(self, verb: str, error: str, is_assert: bool) -> None:
         """Point to mistakes in a client, which otherwise show only as unknown outcomes."""
         world, system = self._node._world, self._node.system
-        self.last_errors[verb] = error
+        error = self.last_errors[verb] = without_colours(error)
         if is_assert:
             advice = "that is an unknown outcome, and a violation only in `verify`"
             world.notes.setdefault(f"asserts of {system} {verb}", f"{verb} raised {error}; {advice}")

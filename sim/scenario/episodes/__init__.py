@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from sim.faults.kinds import NETWORK_FAULTS
 from sim.scenario import auto
-from sim.scenario.deployment import runs_programs, software_of, suits_snapshots
+from sim.scenario.deployment import client_names, runs_programs, software_of, suits_snapshots
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.episodes.protocols import Elections
 from sim.scenario.episodes.services import Dense, LongOutage, Mixed
@@ -58,17 +59,19 @@ def drawn_faults(scenario: Scenario, seed: int, servers: int, outages: list[Outa
     playbook = _playbook(scenario, seed, outages)
     faults = playbook.play(scenario.duration) if playbook else []
     if playbook and faults:
-        return _waiting(scenario, faults), playbook.note()
+        return _fitted(scenario, faults), playbook.note()
     faults, note = auto.drawn_faults(scenario, seed, servers, outages)
-    return _waiting(scenario, faults), note
+    return _fitted(scenario, faults), note
 
 
-def _waiting(scenario: Scenario, faults: list[PlannedFault]) -> list[PlannedFault]:
+def _fitted(scenario: Scenario, faults: list[PlannedFault]) -> list[PlannedFault]:
     """With `fitted`, let faults wait for a target. An outage that came later than planned could exceed `max_down`."""
     nemesis = scenario.nemesis
     if nemesis is None or not nemesis.fitted or not runs_programs(scenario):
         return faults
     is_limited = "max_down" in nemesis.model_fields_set
+    if sum(entry.nodes for entry in scenario.systems.values()) + len(client_names(scenario)) == 1:
+        faults = [planned for planned in faults if planned.fault.verb not in NETWORK_FAULTS]  # it has nobody to talk to
     return [
         planned if is_limited and planned.fault.max_unavailable(1) else replace(planned, if_none="merge")
         for planned in faults

@@ -34,11 +34,18 @@ class Mixed(Playbook):
         surge = given_ns // max(1, phase_ns)
         return {"surge": surge} if entry.rate <= _LOW_RATE_MHZ and surge > entry.surge else {}
 
+    def add(
+        self, verb: str, options: YamlOptions, lasts: int, *, after: int = 0, aim: YamlOptions | None = None
+    ) -> bool:
+        """With `fitted`, a fault that waits for traffic needs some time for that before all faults end."""
+        is_too_late = self.nemesis.fitted and verb == "connection" and self.end - self.now - after < _AIM_WAIT // 2
+        return not is_too_late and super().add(verb, options, lasts, after=after, aim=aim)
+
     def next_episode(self) -> None:
         if self.now == self.nemesis.start:  # there must be something to lose, and a cluster must have a leader
             self.now += min((self.end - self.now) // 5, 2 * SECOND if self._clusters else 500 * MS)
-            for name in self._pools if self.random.below(2) else ():  # at the end, where no restart cures it
-                self._kill_children(name, after=max(0, self.end - self.now - 1300 * MS))
+            for pools in self._pool_groups if self.random.below(2) else ():  # at the end, where no restart cures it
+                self._kill_children(pools, after=max(0, self.end - self.now - 1300 * MS))
         self.now += next(self._episodes)() or 20 * MS
 
     @cached_property
@@ -122,6 +129,16 @@ class Mixed(Playbook):
             and not (self.nemesis.fitted and software_of(systems[name]) == "python")
         ]
 
+    @cached_property
+    def _pool_groups(self) -> list[list[str]]:
+        """The pools that one fault hits together. It is skipped only if none of them has a second process."""
+        return [self._pools] if self.nemesis.fitted and self._pools else [[name] for name in self._pools]
+
+    @cached_property
+    def _busy_callers(self) -> list[list[str]]:
+        """The callers that a connection fault aims at. If it may choose among all, it never waits for an idle one."""
+        return [self._callers if self.nemesis.fitted else [nodes] for nodes in self._callers]
+
     def _grace(self, system: str, default: int) -> int:
         given = self.scenario.systems[system].parameters.get("stop_grace")
         return default if given is None else max(1, DURATION.parse(str(given)))
@@ -145,9 +162,9 @@ class Mixed(Playbook):
         rivals = [self._all(name) for name in self._applications if len(self.servers[name]) > 1]
         rivals += ["clients"] * 2 * (len(self.clients) > 1 and not self._applications)
         return [
-            *(partial(self._lost_replies, nodes) for nodes in self._callers),
+            *(partial(self._lost_replies, nodes) for nodes in self._busy_callers),
             *(partial(self._stall, nodes) for nodes in rivals),
-            *(partial(self._kill_children, name) for name in self._pools),
+            *(partial(self._kill_children, pools) for pools in self._pool_groups),
             self._full_disk,
             self._failing_disk,
             self._clock_jump,
@@ -167,7 +184,7 @@ class Mixed(Playbook):
 
     # The episodes.
 
-    def _aim(self, nodes: str, *steps: str, outlast: bool = False) -> YamlOptions:
+    def _aim(self, nodes: str | list[str], *steps: str, outlast: bool = False) -> YamlOptions:
         within = max(1, min(_AIM_WAIT, (self.end - self.now) // 2))
         return {"within": f"{within}ns", "step": self.random.choice(steps), "nodes": nodes, "outlast": outlast}
 
@@ -213,16 +230,16 @@ class Mixed(Playbook):
         aim = self._aim(self._all(system), "send", "receive", "output")
         return self.add("kill", {"latest": True}, self._ms(2, 200), aim=aim) * self._time_to_restart()
 
-    def _kill_children(self, system: str, after: int = 0) -> int:
+    def _kill_children(self, pools: list[str], after: int = 0) -> int:
         """Members of a pool die, busy or not, and perhaps with a lock. That is cheap, since nothing restarts."""
-        options: YamlOptions = {"nodes": self.random.choice(self.servers[system]), "spare_main": True}
+        options: YamlOptions = {"nodes": [self.random.choice(self.servers[name]) for name in pools], "spare_main": True}
         kills = [self.add("kill", options, 1 * MS, after=after + n * self._ms(100, 1200)) for n in range(2)]
         return any(kills) * 200 * MS
 
     def _time_to_restart(self) -> int:
         return 500 * MS + self.scenario.machines.restart // len(self._applications)
 
-    def _lost_replies(self, nodes: str) -> int:
+    def _lost_replies(self, nodes: list[str]) -> int:
         """Some resets lose a request instead, such as the acknowledgement of a job."""
         aims = [self._aim(nodes, "receive", "receive", "send") for _ in range(4)]
         resets = [self.add("connection", {}, 1 * MS, after=n * 200 * MS, aim=aim) for n, aim in enumerate(aims)]
@@ -232,7 +249,7 @@ class Mixed(Playbook):
         """A caller without a timeout hangs for long, and further faults would find it idle. So this comes late."""
         if self.end - self.now > (self.end - self.nemesis.start) // 2:
             return 0
-        aim = self._aim(self.random.choice(self._callers), "receive", outlast=True)
+        aim = self._aim(self.random.choice(self._busy_callers), "receive", outlast=True)
         return self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) * 300 * MS
 
     def _no_name(self) -> int:
@@ -240,7 +257,10 @@ class Mixed(Playbook):
         nodes, mode = self.random.choice(self._callers), self.random.choice(("no-such-name", "timeout"))
         if not self.add("dns", {"nodes": nodes, "mode": mode}, self._ms(300, 2400)):
             return 0
-        self.add("connection", {"nodes": nodes}, 1 * MS, after=1 * MS)
+        if self.nemesis.fitted:
+            self.add("connection", {}, 1 * MS, after=1 * MS, aim=self._aim(self._callers, "send"))
+        else:
+            self.add("connection", {"nodes": nodes}, 1 * MS, after=1 * MS)
         return 600 * MS
 
     def _stall(self, nodes: str) -> int:

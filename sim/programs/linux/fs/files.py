@@ -207,6 +207,14 @@ def sys_openat(thread: Thread, fd: Int, address: int, flags: Int, mode: Int) -> 
     else:
         node = entry.existing()
         _check_open(thread, node, flags)
+    reports = thread.kernel.xml_files.get(thread.process.session)
+    if (
+        reports is not None
+        and flags & os.O_ACCMODE
+        and isinstance(node, Regular)
+        and entry.name.lower().endswith(".xml")
+    ):
+        reports[entry.path] = node
     status = flags & _KEPT_FLAGS | (flags & os.O_PATH or _O_LARGEFILE)
     if node.kind == stat.S_IFIFO and node.opener is None and not flags & os.O_PATH:
         file = yield from pipes.open_fifo(thread, node, status)
