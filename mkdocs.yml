@@ -53,6 +53,7 @@ nav:
           - docs/checks.md
           - docs/exploring.md
           - docs/mutation.md
+          - docs/passing.md
           - docs/pytest.md
           - docs/hypothesis.md
       - Understanding failures:

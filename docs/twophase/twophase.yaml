@@ -1,4 +1,4 @@
-version: 2
+version: 3
 name: twophase
 duration: 10s
 systems: {db: {model: "twophase:MODEL", nodes: 3}}

@@ -3,7 +3,7 @@
 #   --set systems.api.parameters.environment.MISTAKE=no-outbox     a write and a publish without an outbox
 #   --set systems.worker.parameters.environment.MISTAKE=early-ack  an acknowledgement before the commit
 #   --set systems.api.parameters.environment.MISTAKE=no-key        a retry without an idempotency key
-version: 2
+version: 3
 name: ingestion
 about: Every acknowledged document becomes searchable, and only once.
 duration: 20s

@@ -2,7 +2,7 @@
 # The service of payments.yaml, from its Compose file, with the same mistakes. It needs the images:
 #   docker compose --file scenarios/services/payments/compose.yml build
 # or, in a checkout without Docker, `make images` and SEEDSTORM_IMAGES=.images
-version: 2
+version: 3
 name: payments-compose
 about: The payments service, from its Compose file and images.
 duration: 20s

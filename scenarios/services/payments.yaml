@@ -3,7 +3,7 @@
 #   --set systems.api.parameters.environment.MISTAKE=read-modify-write  a lost update at read committed
 #   --set systems.api.parameters.environment.MISTAKE=late-key           a key that is stored after the effect
 #   --set systems.payouts.parameters.environment.MISTAKE=no-fencing     a Redis lock without a fencing token
-version: 2
+version: 3
 name: payments
 about: No money appears or vanishes, and each transfer happens once.
 duration: 20s

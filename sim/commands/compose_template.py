@@ -11,7 +11,7 @@ from sim.programs.containers.references import find_image
 from sim.programs.host import Unavailable
 from sim.scenario.schema import TestsEntry
 
-_HEAD = """version: 2
+_HEAD = """version: 3
 name: {name}
 date: {date} # when the nodes boot, so that a certificate made today is valid
 duration: 20s

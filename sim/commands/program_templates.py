@@ -53,7 +53,7 @@ class Client:
         await self.ask(key, value)
 '''
 
-PROGRAM_SCENARIO = """version: 2
+PROGRAM_SCENARIO = """version: 3
 name: NAME
 date: TOMORROW # when the nodes boot, so that a certificate made today is valid
 about: A service under random faults. Every answer must be explained by one order of all requests.

@@ -65,7 +65,7 @@ class Client:
         assert self.stock() + sum(orders.values()) == 1000, "the stock and the orders disagree"
 '''
 
-_SCENARIO = """version: 2
+_SCENARIO = """version: 3
 name: NAME
 date: TOMORROW # when the nodes boot, so that a certificate made today is valid
 about: No acknowledged order is lost, and the stock agrees with the orders.

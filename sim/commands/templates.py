@@ -148,7 +148,7 @@ MODEL = Model(
 
 SCENARIO_TEMPLATE = """# Each seed draws its own mix of faults. Look for bugs with: sim sweep NAME.yaml --for 30s
 # Name what your protocol does not claim to survive like this: nemesis: {except: [duplicate, clock-freeze]}
-version: 2
+version: 3
 name: NAME
 about: Random faults of all kinds while clients read and write.
 seed: 1

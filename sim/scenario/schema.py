@@ -403,6 +403,12 @@ class RecoveryEntry(Section):
     """Make a hopeless wait cheap: probes and restarts get ever rarer, and a server that can never start ends it."""
 
 
+def _given_reason(reason: str) -> str:
+    if not reason.strip():
+        raise ValueError("expected why this failure is accepted, such as a link to its ticket; found an empty text")
+    return reason
+
+
 class KnownFailure(Section):
     """A kind of failure that is already known. `sim sweep` and `sim run -v` print the entries for new failures."""
 
@@ -410,7 +416,7 @@ class KnownFailure(Section):
     """The check that fails."""
     failure: str = ""
     """The assertion, test or error message, exactly as the printed entry has it."""
-    reason: Annotated[str, Field(coerce_numbers_to_str=True, pattern=r"\S")]
+    reason: Annotated[str, Field(coerce_numbers_to_str=True), AfterValidator(_given_reason)]
     """Why the failure is accepted, such as a link to its ticket."""
 
 

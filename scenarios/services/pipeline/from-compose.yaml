@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
 # The pipeline from its Compose file. It needs the images: run `docker compose build` in this folder.
-version: 2
+version: 3
 name: pipeline-compose
 about: The real pipeline, from its Compose file and images.
 duration: 6s

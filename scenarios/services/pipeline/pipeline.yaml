@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
 # Spring Boot, Kafka and PostgreSQL with pgvector, under a mix of faults that each seed draws. `make pipeline` builds it.
-version: 2
+version: 3
 name: pipeline
 about: Every stored document becomes searchable, with each of its chunks once.
 duration: 4s

@@ -3,7 +3,7 @@
 #   --set systems.worker.parameters.environment.MISTAKE=early-commit    an offset committed before the write
 #   --set systems.api.parameters.environment.MISTAKE=no-outbox          a publish without an outbox
 #   --set systems.worker.parameters.environment.MISTAKE=not-idempotent  a consumer that is not idempotent
-version: 2
+version: 3
 name: pipeline-questions
 about: The real pipeline when a worker crashes, a write is torn, and messages are replayed.
 duration: 24s

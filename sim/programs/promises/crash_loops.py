@@ -86,6 +86,7 @@ class CrashLoop:
         trial, self._trial = self._trial, None
         if trial is not None:
             self._node.clock.jump(-trial.jump_ns)
+            self._machine.health.start_by_ns = None  # time helps, so rare restarts would only delay the recovery
             actor = self._node.actor
             if not (isinstance(actor, Supervised) and actor.has_ended):  # a job that has finished keeps its result
                 self._node.crash_self()
