@@ -219,14 +219,14 @@ def _conclusion(run: Run, saved_path: str) -> list[Text]:
     mark, style = STATUS_LABELS[run.verdict]
     mark = "PASS" if run.verdict == "pass" else mark
     is_explained = run.inconclusive or any(verdict.undecided for verdict in run.checks)  # by a line above
-    names = dict.fromkeys(verdict.check for verdict in run.new_failures or run.failed)
+    names = dict.fromkeys(verdict.check for verdict in run.new_failures or run.failed if run.verdict == "fail")
     failed = ", ".join(names) or ("" if is_explained else run.unknown_reason)
     expected = (
         ""
         if run.expect == "pass"
         else f"   expected: {run.expect}" + (" (as expected)" if run.as_expected else " (not as expected)")
     )
-    if run.failed and not run.new_failures:
+    if run.failed and not run.new_failures and run.as_expected:
         mark, style, expected = "KNOWN", "yellow", "   all failures are listed under `known`"
     summary = f" {failed:<{_NAME_WIDTH + 2}} fingerprint {run.fingerprint[:16]}{expected}"
     lines = [Text.assemble((f"{mark:<5}", style), summary), Text(f"  Reproduce  {run.reproduce}")]

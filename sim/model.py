@@ -46,6 +46,8 @@ Software = Literal["actors", "programs", "python", "maelstrom", "mixed"]
 """What the nodes of a model run: simulated `actors`, only real `programs`, only `python` programs, programs that speak
 the protocol of `maelstrom`, or real programs `mixed` with code of the model's own."""
 SystemRole = Literal["service", "store", "external", "job"]
+_DECLARATIONS: dict[int, tuple[object, Software, SystemRole | None]] = {}
+"""By its id, each `build` function with what a model has declared about it."""
 
 
 class Parameters(pydantic.BaseModel):
@@ -223,10 +225,7 @@ class Model:
     _described_build: object = field(default=None, repr=False, compare=False)
 
     def __post_init__(self) -> None:
-        if self._described_build not in (None, self.build):  # `dataclasses.replace` has given it another `build`
-            object.__setattr__(self, "runs", None)
-            object.__setattr__(self, "default_role", None)
-        object.__setattr__(self, "_described_build", self.build)
+        self._share_declaration()
         if self.runs not in (None, *get_args(Software)):
             raise TypeError(f"runs of a model: expected one of {', '.join(get_args(Software))}, found {self.runs!r}")
         for attribute in ("verbs", "admin_verbs", "checks", "landmarks", "roles", "mutants", "aliases"):
@@ -241,6 +240,17 @@ class Model:
             object.__setattr__(self, "aliases", aliases_in(self.checks))
         for attribute in ("checks", "landmarks", "roles", "mutants") if self.aliases else ():
             object.__setattr__(self, attribute, AliasedDict(getattr(self, attribute), self.aliases))
+
+    def _share_declaration(self) -> None:
+        """`runs` and `default_role` describe `build`, so they follow it into another model, and not a replacement."""
+        is_copied = self._described_build not in (None, self.build)  # by `dataclasses.replace`
+        declared = _DECLARATIONS.get(id(self.build))
+        if is_copied or (declared is not None and self.runs is None):
+            object.__setattr__(self, "runs", declared and declared[1])
+            object.__setattr__(self, "default_role", declared and declared[2])
+        elif self.runs is not None:
+            _DECLARATIONS[id(self.build)] = (self.build, self.runs, self.default_role)
+        object.__setattr__(self, "_described_build", self.build)
 
     @property
     def is_program(self) -> bool:

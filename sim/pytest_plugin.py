@@ -107,6 +107,15 @@ class ScenarioFile(pytest.File):
             yield item
 
 
+@cache
+def _has_a_tested_seed(path: Path, count: int) -> bool:
+    """Whether any of the seeds 1 to `count` has a verdict. Under xdist, an item cannot see the others' results."""
+    from sim.explore.workers.worker import run_seed
+    from sim.scenario.loader import load
+
+    return any(run_seed(load(path), seed).has_verdict for seed in range(1, count + 1))
+
+
 class ScenarioFailure(Exception):
     """A run did not end as its scenario expects. Only the message is shown, without a traceback."""
 
@@ -126,7 +135,7 @@ class ScenarioItem(pytest.Item):
         row = run_seed(load(self.path), self.seed)
         if row.outcome == "known":
             pytest.xfail("; ".join(f"{failure.reason}: {failure}" for failure in row.named_failures))
-        if row.is_untested and self.config.getoption("--sim-seeds") > 1:  # the faults of other seeds may meet work
+        if row.is_untested and _has_a_tested_seed(self.path, self.config.getoption("--sim-seeds")):
             pytest.skip(row.detail)
         if not row.as_expected:
             raise ScenarioFailure(_format_failure(row, load(self.path).scenario.expect, self._display_path()))

@@ -1,8 +1,9 @@
 """The check `never-prints`, which forbids a text in the output of real programs."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
+from itertools import takewhile
 from typing import Annotated
 
 from pydantic import Field
@@ -38,8 +39,9 @@ class NeverPrints(Check):
         failures: dict[str, Verdict] = {}
         for index, (_, _, line) in enumerate(lines):
             if (text := next((text for text in self._texts if text in line), None)) is not None:
-                failure = self._failure(text, lines, index)
-                failures.setdefault(failure.identity, failure)
+                identity = error_gist(_error_of(lines, index))
+                if identity not in failures:
+                    failures[identity] = replace(self._failure(text, lines, index), identity=identity)
         if failures:
             first, *further = failures.values()
             return replace(first, further=tuple(further))
@@ -52,11 +54,27 @@ class NeverPrints(Check):
     def _failure(self, text: str, lines: Sequence[tuple[int, str, str]], index: int) -> Verdict:
         at_ns, node, line = lines[index]
         detail = f"{node} printed {without_colours(line).strip()[:300]!r} at {format_ns(at_ns)}"
-        following = lines[index + 1 : index + _TRACEBACK_LINES_MAX]
-        later = [(at, without_colours(more)) for at, name, more in following if name == node]
-        rest = [more for at, more in later if at == at_ns]
-        if _TRACEBACK in line:  # this line is the same for all errors, and the first one without an indent names it
-            indent = without_colours(line).index(_TRACEBACK)
-            line = next((more for _, more in later if more[indent : indent + 1].strip()), line)
-        because = tuple(rest[-_FOLLOWING_LINES_MAX:])
-        return Verdict(self.name, "fail", detail, at_ns=at_ns, because=because, variant=text, identity=error_gist(line))
+        rest = takewhile(lambda entry: entry[0] == at_ns, _later_lines(lines, index))
+        because = tuple(text for _, text in rest)[-_FOLLOWING_LINES_MAX:]  # a traceback ends with the error
+        return Verdict(self.name, "fail", detail, at_ns=at_ns, because=because, variant=text)
+
+
+def _later_lines(lines: Sequence[tuple[int, str, str]], index: int) -> Iterator[tuple[int, str]]:
+    """Yield the time and text of the next lines of the same node."""
+    for later in range(index + 1, min(index + _TRACEBACK_LINES_MAX, len(lines))):
+        at_ns, node, text = lines[later]
+        if node == lines[index][1]:
+            yield at_ns, without_colours(text)
+
+
+def _error_of(lines: Sequence[tuple[int, str, str]], index: int) -> str:
+    """Return the line, or if it begins a traceback, the first later one without an indent, which names the error.
+
+    A logger may put a prefix before every line. Its width shows in the traceback's first frame.
+    """
+    line = lines[index][2]
+    if _TRACEBACK not in line:
+        return line
+    later = (text for _, text in _later_lines(lines, index))
+    width = next(later, "").find('  File "')
+    return line if width < 0 else next((text[width:] for text in later if text[width : width + 1].strip()), line)

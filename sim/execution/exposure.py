@@ -38,7 +38,8 @@ class FaultExposure:
         self._faults = [
             (fault, span, self._work.nodes_met(span, world.now)) for fault, span in zip(fired, spans, strict=True)
         ]
-        self._ended = [name for name in jobs if not watch.ran_under_faults(name)]
+        first_ns = min((span.since_ns for span in spans), default=world.origin)
+        self._ended = [name for name in jobs if not watch.ran_after(name, first_ns)]
 
     def by_system(self) -> tuple[Exposure, ...]:
         """Return a row for each system, and one for the clients if a fault has hit them alone."""
@@ -72,6 +73,8 @@ class FaultExposure:
             return
         if len(self._ended) == len(self._roles):
             advice = "with `jobs_start: ready`, as in version 3, or `count_from: boot`, a job runs under the faults"
+            if self._scenario.jobs_start == "ready" or self._scenario.count_from == "boot":
+                advice = "let the faults come sooner, or try other seeds"
             yield f"every fault came after {' and '.join(self._ended)} had ended; {advice}"
         elif not self._work.has_stimuli and self._scenario.tests is not None:
             yield "no fault met any work, because the tests exchanged no data with any system"

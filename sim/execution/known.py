@@ -1,14 +1,14 @@
 """Matches the failures of a run with the entries of its scenario's `known`."""
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
 from sim.checks.verdict import Verdict
 from sim.execution.result import Run
 from sim.output.error_text import with_placeholders
-from sim.scenario.schema import KnownFailure
+from sim.scenario.schema import KnownFailure, Scenario
 
 EXPECTED_FAILURE = "pytest.xfail"
 """JUnit XML has no expected failures. pytest writes them as skipped tests of this type, and CI servers know that."""
@@ -62,10 +62,12 @@ def _named(verdict: Verdict, run: Run) -> NamedFailure:
     return NamedFailure(str(verdict.check), identity, verdict.known)
 
 
-def with_known(run: Run, entries: Sequence[KnownFailure]) -> Run:
+def with_known(run: Run, scenario: Scenario) -> Run:
     """Mark the listed failures. Each failure of a check gets its own verdict, so that a known one hides no other."""
+    entries = scenario.known
     if not entries or not run.failed:
         return run
+    stops_early = scenario.stop == "violation" and run.virtual_ns < run.origin_ns + scenario.duration
 
     def marked(verdict: Verdict) -> Verdict:
         named = _named(verdict, run)
@@ -74,4 +76,18 @@ def with_known(run: Run, entries: Sequence[KnownFailure]) -> Run:
         return replace(verdict, known=next(reasons, "")) if verdict.status == "fail" else verdict
 
     run = replace(run, checks=tuple(marked(one) for verdict in run.checks for one in _with_further(verdict)))
-    return replace(run, as_expected=not run.new_failures)
+    if run.new_failures:
+        return replace(run, as_expected=False, is_untested=False)
+    if _has_other_doubts(run, stops_early=stops_early):
+        return replace(run, verdict="unknown", as_expected=False)
+    return replace(run, verdict="fail", as_expected=True, is_untested=False)
+
+
+def _has_other_doubts(run: Run, *, stops_early: bool) -> bool:
+    """Whether the run would be unknown without its known failures, and not as a consequence of them.
+
+    A system that has not recovered cannot be verified, and neither can a run that has stopped at its violation.
+    """
+    if stops_early or any(verdict.kind == "liveness" for verdict in run.failed):
+        return False
+    return bool(run.inconclusive) or any(verdict.undecided and verdict.kind != "landmark" for verdict in run.checks)

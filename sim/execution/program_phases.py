@@ -79,7 +79,7 @@ class ProgramPhases:
         options = Options(
             folder=tests.folder, template=tests.template, singleton=tests.singleton, driver=driver_name(self._scenario),
             parallel=tests.parallel, every_ns=tests.every, may_fail_under_faults=tests.must_pass == "after-faults",
-            awaits_setup=tests.wait_for == "setup_complete" or not (tests.wait_for or tests.singleton),
+            awaits_setup=tests.awaits_setup,
             listed=None if tests.commands is None else [Planned(one.run, one.node, one.at) for one in tests.commands],
         )  # fmt: skip
         self._composer = Composer(self._world, options)
@@ -168,7 +168,8 @@ class ProgramPhases:
         if not (self._scenario.recovery.required and self._judged) or self._world.is_halted:
             return
         recovery = self._recovery(faults, self._scenario.recovery.within)
-        broken = recovery.never_worked()
+        jobs = self._job_servers()  # these may rightly run for longer than the duration
+        broken = [name for name in recovery.never_worked() if name not in jobs]
         if broken and (faults or recovery.any_lacks_a_sign(broken)):
             with without_faults() as calm:
                 broken = calm._not_working(broken)
@@ -184,15 +185,26 @@ class ProgramPhases:
             raise
         if self._world.is_halted:
             return
+        unfinished = [name for name in recovery.never_worked() if name in jobs]
+        if unfinished and faults:
+            with without_faults() as calm:
+                unfinished = calm._not_working(unfinished, self._scenario.recovery.within)
+        if unfinished:
+            self._verdict = recovery.verdict_on_broken(unfinished)
+            return
         if faults and recovery.has_only_rejections():
             with without_faults() as calm:
                 recovery.compare_with(calm._recovery_at_end(faults))
         self._verdict, self._notes = recovery.verdict(), recovery.notes()
 
-    def _not_working(self, suspects: Sequence[str]) -> list[str]:
+    def _job_servers(self) -> list[str]:
+        jobs = jobs_under_test(self._scenario)
+        return [name for system in self._judged if system.name in jobs for name in system.servers]
+
+    def _not_working(self, suspects: Sequence[str], overtime_ns: int = _CALM_OVERTIME) -> list[str]:
         """Run this new world without faults, and return those of the servers and systems that never work in it."""
         world, recovery = self._world, self._recovery((), _CALM_WAIT)
-        duration = self._scenario.duration + self._scenario.machines.restart + _CALM_OVERTIME
+        duration = self._scenario.duration + self._scenario.machines.restart + overtime_ns
         with suppress(OutOfEvents, NeverReady):
             self._boot()
             while world.now < world.origin + duration and not recovery.all_work(suspects):

@@ -213,7 +213,7 @@ class Running:
             with infrequent_gc(), ExitStack() as stack:
                 if before_close is not None:
                     stack.callback(before_close)
-                result = with_known(self._execute(after_instant), self.scenario.known)
+                result = with_known(self._execute(after_instant), self.scenario)
         except BaseException:
             with suppress(Exception):  # report the original exception
                 self.world.close()
@@ -235,7 +235,7 @@ class Running:
             if limit_message or programs.has_found_something:
                 result = self._conclude(limit_message)
         result = programs.with_recovery(result, judged=self._checks_enabled, doubt=self._refusals.doubt)
-        return programs.with_control_of_tests(with_known(result, self.scenario.known), self._without_faults)
+        return programs.with_control_of_tests(with_known(result, self.scenario), self._without_faults)
 
     def _within_limits(self, action: Callable[[], None]) -> str:
         """Return a message if the action hits a limit, and otherwise an empty string."""
@@ -422,7 +422,8 @@ class Running:
         reasons = (*filter(None, [limit_message]), *(self._no_fault_note() if self._has_begun else ()))
         if self._programs is None or exposure is None or limit_message:
             return reasons, False
-        if self._programs.has_found_something or any(verdict.status == "fail" for verdict in verdicts):
+        has_failed = any(verdict.status == "fail" for verdict in verdicts) and not self.scenario.known
+        if self._programs.has_found_something or has_failed:
             return reasons, False
         missed = reasons or tuple(exposure.why_untested(history))
         others = () if reasons else tuple(self._programs.why_untested(history, verdicts))

@@ -114,7 +114,6 @@ def case_of(loaded: LoadedScenario, seed: int) -> SeededScenario:
     document = parse(loaded.text, loaded.path)
     apply_overrides(document, loaded.overrides)
     data: Any = document.data
-    data.pop("known", None)  # a case is about one failure, which it then expects
     if (compose := loaded.scenario.compose) is not None:  # the case lists each service, and may be saved elsewhere
         from sim.scenario.compose import find_files
 

@@ -27,6 +27,7 @@ from sim.explore.shrinking.materialise import (
     with_literal_faults,
     with_literal_steps,
     with_literal_times,
+    without_known,
 )
 from sim.explore.shrinking.network import effect_name, without_effects
 from sim.explore.shrinking.tester import CandidateTester, OutOfBudget
@@ -164,7 +165,8 @@ def explain(
     suspects = list(findings.suspects if findings else result.fired if result else ())
     user_modules = own_modules_of(loaded)
     pool = open_pool(executor, user_modules)
-    case, attribution, trials = case_of(loaded, seed), None, FaultTrials(list(result.plan) if result else [])
+    case = without_known(case_of(loaded, seed), result, kind)
+    attribution, trials = None, FaultTrials(list(result.plan) if result else [])
     try:
         tester = CandidateTester(
             pool, kind, runs=budget.runs, seconds=budget.seconds, user_modules=user_modules, import_paths=import_paths

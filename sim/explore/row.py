@@ -116,7 +116,8 @@ def summarise_run(
     input_order_hash: str = "",
 ) -> RunSummary:
     """Summarise a run that was scheduled to end at `end_ns`."""
-    first, is_known = first_failed_verdict(run), bool(run.failed) and not run.new_failures
+    first = first_failed_verdict(run) if run.verdict == "fail" else None
+    is_known = bool(run.failed) and not run.new_failures
     counts = run.counts
     skips = Counter((fault.kind, fault.reason) for fault in run.skipped)
     kinds: dict[str, int] = {}
@@ -129,7 +130,7 @@ def summarise_run(
     return RunSummary(
         varied_overrides=varied_overrides,
         seed=run.seed,
-        outcome="known" if is_known else _OUTCOMES[run.verdict],
+        outcome="known" if is_known and run.as_expected else _OUTCOMES[run.verdict],
         as_expected=run.as_expected,
         failures=() if is_known else failures_of(run),
         check="" if first is None else first.check,

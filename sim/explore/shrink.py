@@ -17,12 +17,14 @@ from sim.explore.shrinking.beginning import shorten_idle_periods
 from sim.explore.shrinking.duration_and_nodes import fewer_nodes, shorten_run
 from sim.explore.shrinking.faults import drop_faults, simplify_faults
 from sim.explore.shrinking.materialise import (
+    expecting,
     with_drawn_faults,
     with_literal_faults,
     with_literal_operations,
     with_literal_steps,
     with_literal_times,
     with_resolved_selectors,
+    without_known,
 )
 from sim.explore.shrinking.network import simplify_network
 from sim.explore.shrinking.randomness import remove_randomness
@@ -63,7 +65,8 @@ def shrink(
     initial_version = current_code_version(user_modules)
     try:
         kind, result = failure_of_seed(loaded, seed, check)
-        origin = _OriginalFailure(case_of(loaded, seed), reproduce_command(loaded, seed), result)
+        case = without_known(case_of(loaded, seed), result, kind)
+        origin = _OriginalFailure(case, reproduce_command(loaded, seed), result)
         for may_use_snapshots in (True, False):  # a wrong copy may have led to a case that does not fail
             tester = CandidateTester(
                 pool,
@@ -104,7 +107,8 @@ def failure_of_seed(loaded: LoadedScenario, seed: int, check: str | None) -> tup
 def failure_of_run(result: Run, check: str | None) -> FailureKind:
     seed = result.seed
     wanted = {verdict.check for verdict in result.failed if check in (None, verdict.check, *verdict.aliases)}
-    kinds = [kind for kind in failures_of(result) if kind.check in wanted]
+    unmarked = replace(result, checks=tuple(replace(verdict, known="") for verdict in result.checks))
+    kinds = [kind for kind in (*failures_of(result), *failures_of(unmarked)) if kind.check in wanted]
     if kinds:
         return kinds[0]
     failed = ", ".join(verdict.check for verdict in result.failed)
@@ -162,6 +166,7 @@ class _Shrinker:
             raise KeyboardInterrupt
         if best is None or row is None:
             raise NotReproducible("the budget ran out before the failure was reproduced; increase --runs")
+        best = expecting(best, self._tester.target_failure)
         after, steps, runs = size_of(best, row), tuple(self._steps), self._tester.runs
         return Shrunk(
             seed=self._origin.seed,

@@ -49,7 +49,13 @@ def error_indexes(lines: Sequence[str]) -> list[int]:
 def last_error(output: Sequence[str]) -> str:
     """Return the last line that names an error, or else the last line."""
     lines = list(filter(None, (without_colours(line).strip() for line in output)))
-    return lines[(error_indexes(lines) or [-1])[-1]] if lines else ""
+    if not lines:
+        return ""
+    index = (error_indexes(lines) or [len(lines) - 1])[-1]
+    if lines[index].isidentifier():  # a bare `AssertionError` says less than the line of source before it
+        source = next((line for line in reversed(lines[:index]) if re.search(r"\w", line)), "")
+        return f"{lines[index]} after {source}" if source and _EXCEPTION.search(lines[index]) else lines[index]
+    return lines[index]
 
 
 def error_gist(message: str) -> str:

@@ -81,6 +81,15 @@ class VerifyBegan(Event):
     limit_ns: int
 
 
+class VerifyStack(Event):
+    """The lines of the user's code through which `verify` reached an assertion that failed, outermost first."""
+
+    traced: ClassVar[bool] = False
+    triggers_aim = False
+
+    places: tuple[str, ...]
+
+
 class Verified(Event):
     """A client's method `verify` has ended. `outcome` is "pass", "fail" or "error"."""
 

@@ -52,8 +52,10 @@ class Health:
     """Whether restarts get rarer with each failure. That keeps long waits for a program cheap."""
     idle_failures: int = 0
     """The number of its latest failures that left the same disk and the same error. Only `CrashLoop` counts them."""
-    start_by_ns: int | None = None
-    """If it is set, the pauses after `idle_failures` have no cap, but one start comes at this time of the world."""
+    waits_until_ns: int | None = None
+    """If it is set, the pauses after `idle_failures` grow longer, but one start comes before this time of the world."""
+    extra_pause_ns: int = 0
+    """By how much that has delayed the current start."""
 
     def record(self, ended: Exit) -> None:
         is_alike = self.last_exit is not None and self.last_exit.how == ended.how

@@ -28,6 +28,7 @@ ECHO_OUTPUT = bool(os.environ.get("SEEDSTORM_ECHO"))
 Supervisor = Literal["on-failure", "always", "never"]
 _READY_POLL_INTERVAL = 20 * MS
 _BACK_OFF_MAX = 10 * SECOND
+_LAST_START_LEAD = 15 * SECOND
 _OUTPUT_LINES_MAX = 2_000
 _STRAY_BYTES = {0: "", **{0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}}
 
@@ -116,9 +117,9 @@ class Supervised(Actor):
     def _back_off_ns(self) -> int:
         health, now = self.machine.health, self._node._world.now
         pause_ns = min(SECOND << min(health.failures_alike - 3, 30), _BACK_OFF_MAX)
-        if health.start_by_ns is not None and now < health.start_by_ns:
-            return min(max(pause_ns, SECOND << min(health.idle_failures, 30)), health.start_by_ns - now)
-        return pause_ns
+        longer_ns = min(SECOND << min(health.idle_failures, 30), (health.waits_until_ns or 0) - _LAST_START_LEAD - now)
+        health.extra_pause_ns = max(0, longer_ns - pause_ns)
+        return pause_ns + health.extra_pause_ns
 
     def awaited_servers(self) -> list[str]:
         """Return the servers of `depends_on` that have never been ready, and those of `starts_after` that never ran."""

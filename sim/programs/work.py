@@ -99,9 +99,10 @@ class WorkWatch:
         has_stimuli = bool(stimuli) or not self._is_driven
         return Work(by_node, self._contacts, self._file_calls, unobserved, has_stimuli=has_stimuli)
 
-    def ran_under_faults(self, job: str) -> bool:
-        """Whether a job was still running at the world's origin."""
-        return any(any(self._run_of(name)) for name, node in self._world.nodes.items() if node.system == job)
+    def ran_after(self, job: str, at_ns: int) -> bool:
+        """Whether a job was still running at this time."""
+        nodes = (name for name, node in self._world.nodes.items() if node.system == job)
+        return any(end > at_ns for name in nodes for _, end in self._run_of(name))
 
     def _run_of(self, name: str) -> Iterator[tuple[int, int]]:
         """Yield the time from the origin until a job has succeeded, unless it had done so before."""

@@ -50,7 +50,7 @@ def software_of(entry: SystemEntry) -> Software:
 
 def _built_software(model: Model, entry: SystemEntry) -> Software:
     servers = [f"n{model.first_server_number + index}" for index in range(entry.nodes)]
-    system = System("", servers, Parameters())
+    system = System("", servers, Parameters(), scripts=[Script("c1")])
     with suppress(Exception):  # validation or the run reports it
         system.parameters = model.parameters.model_validate(dict(entry.parameters))
         model.build(system)

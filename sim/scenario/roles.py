@@ -69,7 +69,8 @@ def external_servers(scenario: Scenario) -> tuple[str, ...]:
 
 def jobs_under_test(scenario: Scenario) -> list[str]:
     """Return the jobs that start with the scenario's times, so that they get their faults while they run."""
-    if scenario.jobs_start == "boot":
+    tests = scenario.tests
+    if scenario.jobs_start == "boot" or (tests is not None and tests.awaits_setup):  # a job may report the set-up
         return []
     needed = {name for entry in scenario.systems.values() for name in dependencies_of(entry)}
     return [name for name, role in roles_of(scenario).items() if role == "job" and name not in needed]

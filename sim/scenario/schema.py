@@ -140,6 +140,10 @@ class TestsEntry(Section):
     commands: tuple[CommandEntry, ...] | None = None
     """Commands in place of those that the seed draws. `sim shrink` writes them."""
 
+    @property
+    def awaits_setup(self) -> bool:
+        return self.wait_for == "setup_complete" or not (self.wait_for or self.singleton)
+
 
 class ZoneLink(Section):
     """The latency between two zones, each way."""

@@ -111,6 +111,7 @@ def test_a_model_that_puts_programs_is_recognised_however_it_imports_put():
     assert not runs_programs(load({"kv": {"model": "raft"}}).scenario)
 
 
-def test_a_declaration_does_not_pass_to_another_build():
+def test_a_declaration_follows_its_build():
+    assert Model("copy", "", PROGRAM.build).is_program
     assert replace(PROGRAM, name="other").is_program
     assert not replace(PROGRAM, build=OWN.build).is_program

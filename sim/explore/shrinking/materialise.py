@@ -31,9 +31,24 @@ def with_literal_faults(case: SeededScenario, run: Run, target: FailureKind) -> 
     data["checks"] = [entry for entry in case.data.get("checks") or [] if _may_report(entry, target.check)]
     if run.test_commands:
         data["tests"] = {**data["tests"], "commands": list(run.test_commands)}
-    if target.check != CRASH_CHECK:
+    if target.check != CRASH_CHECK and not data.get("known"):  # see `expecting`
         data["expect"] = {"violates": target.check}
     return case.with_data(data)
+
+
+def without_known(case: SeededScenario, run: Run | None, target: FailureKind) -> SeededScenario:
+    """Remove `known` if it lists the `target`. Otherwise it stays, so that no known failure is taken for the target."""
+    if run is None or not case.data.get("known") or any(one.check == target.check for one in run.new_failures):
+        return case
+    return case.with_data({key: value for key, value in case.data.items() if key != "known"})
+
+
+def expecting(case: SeededScenario, target: FailureKind) -> SeededScenario:
+    """Replace `known` with `expect`, because a scenario can have only one of them."""
+    if target.check == CRASH_CHECK or not case.data.get("known"):
+        return case
+    data = {key: value for key, value in case.data.items() if key != "known"}
+    return case.with_data({**data, "expect": {"violates": target.check}})
 
 
 def with_drawn_faults(case: SeededScenario) -> SeededScenario:

@@ -31,8 +31,7 @@ def summarise_known(scenario: Scenario, rows: Sequence[RunSummary]) -> KnownSumm
     """A scenario that expects a failure gets no entries to paste, and a sweep without a verdict misses none."""
     counts = Counter(failure for row in rows for failure in row.named_failures).most_common()
     listed = tuple((failure, count) for failure, count in counts if failure.reason)
-    seen = {(failure.failure, failure.reason) for failure, _ in listed}
-    absent = (entry for entry in scenario.known if (entry.failure, entry.reason) not in seen)
+    absent = (entry for entry in scenario.known if not any(failure.is_listed_by(entry) for failure, _ in listed))
     return KnownSummary(
         listed,
         new=tuple((failure, count) for failure, count in counts if not failure.reason and scenario.expect == "pass"),

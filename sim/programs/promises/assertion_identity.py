@@ -2,6 +2,7 @@
 
 import ast
 import re
+from collections.abc import Sequence
 from contextlib import suppress
 from importlib.util import decode_source
 
@@ -12,11 +13,19 @@ _Function = ast.FunctionDef | ast.AsyncFunctionDef
 _COMMENT = re.compile(r"""('(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*")|#.*""")
 
 
-def assertion_identity(place: str, text: str) -> str:
+def assertion_identity(stack: Sequence[str], text: str) -> str:
     """Return a name such as ``client.py, verify: assert total == 100, 'money is lost'``.
 
-    `place` is the ``package/file.py:LINE`` of the statement that raised, and `text` is what the client reported.
+    `stack` has a ``package/file.py:LINE`` for each call that led to the assertion, because one `assert` in a helper
+    stands for all its callers. `text` is what the client reported.
     """
+    names = [_statement_name(place, text) for place in dict.fromkeys(stack)]  # a recursion counts once
+    if names[-1] is None:
+        names[-1] = ": ".join(filter(None, (stack[-1].rpartition(":")[0], error_gist(text))))
+    return " > ".join(dict.fromkeys(filter(None, names)))
+
+
+def _statement_name(place: str, text: str) -> str | None:
     file, _, line = place.rpartition(":")
     module = file.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
     with suppress(OSError, SyntaxError, ValueError, ImportError):
@@ -29,7 +38,7 @@ def assertion_identity(place: str, text: str) -> str:
             ordinal = f" (number {twins.index(statement.lineno) + 1})" if twins[0] != statement.lineno else ""
             message = f" [{error_gist(text.partition(': ')[2] or text)}]" if _is_generic(function, statement) else ""
             return f"{file}, {function.name}: {source}{ordinal}{message}"
-    return ": ".join(filter(None, (file, error_gist(text))))
+    return None
 
 
 def _simple_statements(function: _Function) -> list[ast.stmt]:

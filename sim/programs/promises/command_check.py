@@ -1,5 +1,6 @@
 """The check `test-commands`, which judges how the commands of `tests` have ended."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
@@ -13,6 +14,8 @@ from sim.programs.promises.composer import ANYTIME, DRIVERS, FIRST
 from sim.world.message import Emitted
 from sim.world.units import format_count, format_ns
 
+_ABNORMAL_STATUS = re.compile(r"status (-\d+|12[4-9]|1[3-9]\d)")
+"""A signal, or the status with which `timeout` or a shell reports a command that did not end by itself."""
 _NO_RESULTS = CommandResults(0, 0, (), "")
 
 
@@ -65,14 +68,14 @@ class CommandsSucceed(Check):
         return failures
 
     def _verdicts_of(self, end: _End) -> Iterator[Verdict]:
-        """Yield a failure for each failed test of the command's report, or else one for its exit status."""
+        """Yield a failure for each failed test of its report, and one for a status that these do not explain."""
         emitted, event = end.emitted, end.emitted.event
         detail = f"{end.title} ends at {format_ns(emitted.t_ns)} with {without_colours(event.detail)}"
         whole = Verdict(
             self.name, "fail", detail, at_ns=emitted.t_ns, evidence=(emitted.record,), variant=event.command
         )
-        if not end.results.failures:
-            status = event.detail.partition(":")[0]
+        status = event.detail.partition(":")[0]
+        if not end.results.failures or _ABNORMAL_STATUS.fullmatch(status):
             yield replace(
                 whole, identity=": ".join(filter(None, (event.command, status, error_gist(end.results.error))))
             )

@@ -219,9 +219,10 @@ class Composer:
             if number == len(_PAUSES_AFTER_FAULTS):
                 self._excusable = ()
             yield from self.run_singleton(limit_ns)
+            if self._last_outcome == "passed" and number > 1:
+                world.notes["tests after faults"] = "the tests passed only at a later attempt after the faults"
             if self._last_outcome != "excused":
                 break
-            world.notes["tests after faults"] = "the tests failed at their first attempt after all faults had healed"
 
     def run_singleton(self, limit_ns: int) -> Iterator[int]:
         """Run it once, outside the plan of commands."""
@@ -267,8 +268,10 @@ class Composer:
         for one in list(self._running):
             one.attempt.poll()
             if one.attempt.outcome is not None:
-                self._world.record_event(self._world.nodes[one.planned.node], _results_of(one.attempt))
-                self._report(one.planned, "failed" if one.attempt.outcome else "passed", one.attempt.outcome)
+                results = _results_of(one.attempt)
+                self._world.record_event(self._world.nodes[one.planned.node], results)
+                has_failed = one.attempt.outcome or results.failures  # a pipe to a report writer loses the status
+                self._report(one.planned, "failed" if has_failed else "passed", one.attempt.outcome)
             elif not one.actor.is_running:
                 outcome = "killed" if one.planned.kind in (*DRIVERS, ANYTIME) else "unfinished"
                 self._report(one.planned, outcome, "its node stopped")
@@ -302,4 +305,4 @@ def _results_of(attempt: CommandAttempt) -> CommandResults:
     for file in attempt.xml_files.values():
         with suppress(Errno):
             documents.append(file.read(0, min(file.size(), REPORT_BYTES_MAX)))
-    return results_of(documents, last_error(attempt.lines()))
+    return results_of(documents, last_error(attempt.lines()), has_succeeded=not attempt.outcome)

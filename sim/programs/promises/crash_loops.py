@@ -3,7 +3,7 @@
 Three things can end such a loop: a change on the server's disk, another node, and time. A server whose starts have
 left its disk as it was, and have contacted nobody, can only be waiting for a time, such as the end of a lease. So it
 gets one trial start with its wall clock at the end of the wait. If it fails in the same way, the loop is hopeless. The
-trial is then undone, whatever its outcome.
+trial is undone whatever its outcome, so the server is cut off from all other nodes while it lasts.
 """
 
 from collections.abc import Callable, Iterable
@@ -21,8 +21,6 @@ if TYPE_CHECKING:
     from sim.world.node import Node
 
 _IDLE_FAILURES_BEFORE_TRIAL = 2
-_LAST_START_LEAD = 15 * SECOND
-"""The last start comes this long before the limit, so that the server can show that it stays up."""
 
 
 @dataclass
@@ -44,7 +42,7 @@ class CrashLoop:
         self._contacts, self._is_isolated = -1, False
         self._trial: _Trial | None = None
         self._has_had_trial = False
-        self._machine.health.start_by_ns = limit_ns - _LAST_START_LEAD
+        self._machine.health.waits_until_ns = limit_ns
 
     def look(self) -> None:
         """Call this often. It counts new exits, and begins and ends the trial."""
@@ -62,6 +60,7 @@ class CrashLoop:
             self._trial = _Trial(self._node.incarnation, jump_ns, self._machine.snapshot_disk())
             self._has_had_trial = True
             self._node.clock.jump(jump_ns)
+            self._change_links(self._node._world.network.cut)
 
     def _count(self, last: Exit) -> None:
         health = self._machine.health
@@ -76,6 +75,14 @@ class CrashLoop:
         is_idle = self._machine.health.idle_failures >= _IDLE_FAILURES_BEFORE_TRIAL
         return is_idle and self._is_isolated and not self._has_had_trial
 
+    def take_delay_ns(self) -> int:
+        """If the server has left its loop, return by how much a long pause has delayed that. The wait is extended."""
+        health = self._machine.health
+        if self._seen is None or not health.extra_pause_ns or not self._outlives_last_start():
+            return 0
+        delay_ns, health.extra_pause_ns, health.waits_until_ns = health.extra_pause_ns, 0, None
+        return delay_ns
+
     def _outlives_last_start(self) -> bool:
         actor = self._node.actor
         started_ns = actor.started_ns if isinstance(actor, Supervised) else None
@@ -86,11 +93,18 @@ class CrashLoop:
         trial, self._trial = self._trial, None
         if trial is not None:
             self._node.clock.jump(-trial.jump_ns)
-            self._machine.health.start_by_ns = None  # time helps, so rare restarts would only delay the recovery
+            self._machine.health.waits_until_ns = None  # time helps, so rare restarts would only delay the recovery
             actor = self._node.actor
             if not (isinstance(actor, Supervised) and actor.has_ended):  # a job that has finished keeps its result
                 self._node.crash_self()
                 trial.restore_disk(self._machine)
+            self._change_links(self._node._world.network.uncut)
+
+    def _change_links(self, change: Callable[[str, str], None]) -> None:
+        for other in self._node._world.nodes:
+            if other != self._node.name:
+                change(self._node.name, other)
+                change(other, self._node.name)
 
     @property
     def is_on_trial(self) -> bool:

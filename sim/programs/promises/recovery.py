@@ -154,6 +154,8 @@ class Recovery:
         """Update the problems, and return whether to go on waiting. Clients work while their system has one."""
         for loop in self._loops.values():
             loop.look()
+            if delay_ns := loop.take_delay_ns():
+                self._limit_ns, is_last = self._limit_ns + delay_ns, False
         servers = sorted(self._servers().items(), key=lambda item: waits_for_others(item[0]))
         self._problems = list(filter(None, (self._server_problem(*item, is_last=is_last) for item in servers)))
         for system in self._scripts:

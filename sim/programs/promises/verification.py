@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 
 from sim.checks.check import Check, RunRecord, sees
 from sim.checks.verdict import Verdict
-from sim.programs.events import Verified, VerifyBegan
+from sim.programs.events import Verified, VerifyBegan, VerifyStack
 from sim.programs.promises.assertion_identity import assertion_identity
 from sim.programs.promises.client_class import read_client_class
 from sim.world.message import Emitted
@@ -44,11 +44,16 @@ class Verify(Check):
     def __init__(self, client: str) -> None:
         self._is_defined = bool(client) and read_client_class(client).verifies
         self._limit_ns: int | None = None
+        self._stack: tuple[str, ...] = ()
         self._outcome: Emitted[Verified] | None = None
 
     @sees(VerifyBegan)
     def on_began(self, emitted: Emitted[VerifyBegan]) -> None:
         self._limit_ns = emitted.event.limit_ns
+
+    @sees(VerifyStack)
+    def on_stack(self, emitted: Emitted[VerifyStack]) -> None:
+        self._stack = emitted.event.places
 
     @sees(Verified)
     def on_verified(self, emitted: Emitted[Verified]) -> None:
@@ -70,6 +75,6 @@ class Verify(Check):
             return Verdict(
                 self.name, "fail", detail, at_ns=self._outcome.t_ns, because=event.values,
                 evidence=(self._outcome.record,), variant=event.place,
-                identity=assertion_identity(event.place, event.text),
+                identity=assertion_identity(self._stack or (event.place,), event.text),
             )  # fmt: skip
         return Verdict(self.name, "pass" if event.outcome == "pass" else "unknown", detail)

@@ -3,12 +3,12 @@
 The other half is `python/child/clients`, which runs in the client's process on either kind of node.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
 from sim.output.error_text import without_colours
-from sim.programs.events import Verified
+from sim.programs.events import Verified, VerifyStack
 from sim.programs.promises.client_class import read_client_class
 from sim.programs.promises.verification import verify_on
 from sim.programs.supervised import Supervised
@@ -18,7 +18,8 @@ from sim.world.timer import Timer
 from sim.world.units import MS, SECOND
 
 _PROBE_GAP_MAX, _PROBE_GAP_AFTER_TIMEOUT_MAX = 1 * SECOND, 20 * SECOND
-_LAST_ROUND = 2 * SECOND
+_LAST_ROUND, _LAST_ROUND_PROBES = 2 * SECOND, 100
+"""Some systems recover by requests and not by time, as a pool does that has stale connections."""
 _ABANDONED_CALLS_MAX = 1
 _FOR_SERVERS = "run this program with `command:` instead of `main:`"
 
@@ -158,7 +159,10 @@ class WorkloadRunner(Supervised):
         assert self.script is not None
         last_round_ns = self._probe_until_ns - _LAST_ROUND - self.script.timeout_ns
         if now >= last_round_ns:
-            return 10 * MS + (now - max(since_ns, last_round_ns)) // 3
+            clients = sum(
+                node.is_client and node.system == self._node.system for node in self._node._world.nodes.values()
+            )
+            return clients * _LAST_ROUND // _LAST_ROUND_PROBES if now < last_round_ns + _LAST_ROUND else _PROBE_GAP_MAX
         return min(10 * MS + (now - since_ns) // 2, last_round_ns - now)
 
     def _shed_abandoned_calls(self) -> None:
@@ -223,6 +227,10 @@ class WorkloadRunner(Supervised):
             if self._node._world.nodes[row.client].machine is not None  # not the clients of models
         ]  # fmt: skip
 
-    def _record_verified(self, outcome: str, place: str, text: str, values: list[str]) -> None:
+    def _record_verified(
+        self, outcome: str, place: str, text: str, values: list[str], stack: Sequence[str] = ()
+    ) -> None:
         self.has_verified = True
+        if stack:
+            self._node._world.record_event(self._node, VerifyStack(tuple(stack)))
         self.emit(Verified(outcome, place, text, tuple(values)), at_once=True)

@@ -7,7 +7,7 @@ from reports.console import console
 from reports.explanations import show_explanation
 from reports.page.needed_faults import needed_faults_of
 from reports.page.programs import lead_of
-from reports.recording import run_recorded
+from reports.page.recording import record
 from sim.explore.explain import explain
 from sim.world.units import MS, SECOND, format_ns
 from tests.programs.linux.running import needs_linux
@@ -86,6 +86,6 @@ def test_the_story_ends_with_the_needed_fault_on_the_clock_of_the_logs(project, 
     (poller,) = (view for view in explanation.findings.processes if view.node == "poller/n1")
     assert SECOND < poller.threads[0].since_ns < 1500 * MS
 
-    recording = run_recorded(loaded, 1)[1]
+    recording = record(loaded, 1)
     view = lead_of(recording, explanation.verdict, needed_faults_of(explanation.attribution)).view
     assert view.since * 1000 <= result.fired[0].inject_ns <= view.until * 1000 < SECOND

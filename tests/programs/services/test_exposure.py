@@ -3,6 +3,7 @@
 import json
 
 import pytest
+import yaml
 
 import sim
 from sim.cli import main
@@ -13,6 +14,7 @@ from sim.world.units import SECOND
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, system, verdict
 
+pytest_plugins = ["pytester"]
 pytestmark = [pytest.mark.slow, needs_linux]
 
 SHOP = """
@@ -97,7 +99,7 @@ def test_a_sweep_names_the_system_that_nothing_hit_and_bounds_only_the_rest(proj
 
 def test_a_run_whose_random_faults_met_no_work_is_unknown_and_a_sweep_leaves_it_out(project, shop, capsys):
     shop["workload"]["until"] = "500ms"
-    nemesis = {"every": "2s", "for": "10ms", "kinds": {"clock": 1}, "start": "7s"}
+    nemesis = {"every": "400ms", "for": "300ms", "kinds": {"clock": 1}, "start": "7s"}
     loaded = project.load(**{**shop, "duration": "11s"}, nemesis=nemesis, vary={"workload.until": ["500ms", "10s"]})
     result = sim.run(loaded)
     assert (result.verdict, result.is_untested) == ("unknown", True)
@@ -179,3 +181,17 @@ def test_a_failed_start_names_the_system_that_exited(project):
     result = project.run(version=3, systems={"a": slow, "b": broken})
     assert result.unknown_reason == "the run never began, because b/n1 exited before it was ready"
     assert not any("a/n1" in note for note in result.notes)
+
+
+@pytest.mark.parametrize(("at", "script", "expected"), [("3s", JOB, "unknown"), ("1s", "sleep 20", "pass")])
+def test_a_job_needs_a_fault_before_its_end_and_may_outlast_the_duration(project, at, script, expected):
+    crash = {"at": at, "for": "10ms", "crash": {"nodes": "n1", "disk": "keep"}}
+    systems = {"train": {**system(command=["sh", "-c", script]), "role": "job"}}
+    assert project.run(version=3, duration="4s", systems=systems, faults=[crash]).verdict == expected
+
+
+def test_pytest_does_not_skip_all_seeds_of_tests_that_call_nothing(pytester):
+    scenario = {"version": 3, "name": "idle", "duration": "2s", "tests": {"singleton": "true"}, "nemesis": "auto"}
+    text = yaml.safe_dump({**scenario, "systems": {"s": system(command="sleep 999", supervisor="always")}})
+    (pytester.mkdir("scenarios") / "idle.yaml").write_text(text)
+    pytester.runpytest_subprocess("scenarios", "--sim-seeds", "2").assert_outcomes(failed=2)

@@ -10,6 +10,8 @@ import yaml
 import sim
 from sim.cli import main
 from sim.execution.known import NamedFailure, named_failures
+from sim.explore.explain import explain
+from sim.explore.shrink import shrink
 from sim.output.error_text import error_gist
 from sim.programs.promises.assertion_identity import assertion_identity
 from sim.scenario.errors import ScenarioErrors
@@ -93,7 +95,7 @@ def test_pytest_shows_a_known_failure_as_expected(pytester):
 @pytest.mark.slow
 def test_a_known_error_message_does_not_hide_a_later_one(project):
     head = "Traceback (most recent call last):"
-    script = f"printf '{head}\\n  File x\\nKeyError: 17\\n{head}\\n  File y\\nTypeError: no\\n'; sleep 9"
+    script = f'printf \'{head}\\n  File "x"\\nKeyError: 17\\nlog: {head}\\n  File "y"\\nTypeError: no\\n\'; sleep 9'
     given = {"systems": {"s": system(command=["sh", "-c", script])}, "checks": [{"never-prints": "Traceback"}]}
     assert [one.failure for one in named_failures(project.run(**given))] == ["KeyError: N", "TypeError: no"]
     known = [{"check": "never-prints", "failure": "KeyError: N", "reason": 412}]
@@ -136,14 +138,14 @@ def test_an_assertion_is_named_by_its_source(project):
             ), f"lost {a}"
         """
     )
-    names = [assertion_identity(f"named.py:{line}", "assert holds: order c1.17 is lost") for line in (2, 5, 6, 7)]
+    names = [assertion_identity([f"named.py:{line}"], "assert holds: order c1.17 is lost") for line in (2, 5, 6, 7)]
     assert [name.removeprefix("named.py, ") for name in names] == [
         "require: assert holds, message [order N is lost]",
         "verify: assert a, 'first'",
         "verify: assert a, 'first' (number 2)",
         "verify: assert all([a, '#']), f'lost {a}'",
     ]
-    assert assertion_identity("gone.py:3", "assert x: 17 lost") == "gone.py: assert x: N lost"
+    assert assertion_identity(["gone.py:3"], "assert x: 17 lost") == "gone.py: assert x: N lost"
 
 
 @pytest.mark.parametrize(
@@ -163,3 +165,49 @@ def test_the_gist_of_an_error_has_no_times_ids_or_lines(message, gist):
 @pytest.mark.parametrize("text", ['say "no": {a}\\', "é 😀 \u2028 \x7f \x85 #"])
 def test_any_text_survives_its_entry(text):
     assert yaml.safe_load(NamedFailure("verify", text).as_entry())[0]["failure"] == text
+
+
+@pytest.mark.slow
+def test_an_assert_in_a_helper_has_an_entry_for_each_caller(project):
+    client = """
+        import os
+
+        def same(got, wanted):
+            assert got == wanted
+
+        class Client:
+            def ping(self): ...
+
+            def verify(self, history):
+                same(os.environ["BUG"], "new")
+                same(os.environ["BUG"], "old")
+    """
+    project.write(bugs="import time\nserve = lambda: time.sleep(99)\n" + client.replace("\n        ", "\n"))
+    (old,), (new,) = (named_failures(project.run(**scenario(bug))) for bug in ("old", "new"))
+    assert old.failure == "bugs.py, verify: same(os.environ['BUG'], 'new') > bugs.py, same: assert got == wanted"
+    assert new.failure != old.failure
+
+
+@pytest.mark.slow
+def test_a_known_failure_does_not_hide_that_another_check_is_undecided(project):
+    project.write(bugs=CLIENT.replace("import time;", "print('ERROR old', flush=True); import time;"))
+    given = scenario("none", checks=[{"never-prints": "ERROR"}])
+    given["known"] = [{"check": "never-prints", "failure": "ERROR old", "reason": "x"}]
+    assert project.run(**given).ok
+    del given["systems"]["s"]["parameters"]["environment"]  # `verify` now raises a KeyError
+    assert (project.run(**given).verdict, main([*SWEEP, "--no-save"])) == ("unknown", 2)
+
+
+@needs_linux
+@pytest.mark.slow
+def test_explain_and_shrink_follow_the_new_failure(project):
+    script = "echo ERROR old; test -e started && echo ERROR new; touch started; sleep 99"
+    loaded = project.load(
+        systems={"s": system(command=["sh", "-c", script])},
+        faults=[{"id": "cause", "at": "1s", "for": "1ms", "crash": {"nodes": "n1", "disk": "keep"}}],
+        checks=[{"never-prints": "ERROR"}],
+        known=[{"check": "never-prints", "failure": "ERROR old", "reason": "x"}],
+    )
+    assert [fault["id"] for fault in explain(loaded, 1).attribution.needed] == ["cause"]
+    shrunk = shrink(loaded, 1)
+    assert ([fault["id"] for fault in shrunk.case.faults], shrunk.result.ok) == (["cause"], True)

@@ -22,7 +22,7 @@ SERVER = """
         return []
 """
 SUITE = """
-    import socket, sys, time
+    import os, socket, sys, time
 
     cases = []
     for name in sys.argv[1:]:
@@ -38,8 +38,9 @@ SUITE = """
     open("/tmp/report.xml", "w").write(f"<testsuites><testsuite>{''.join(cases)}</testsuite></testsuites>")
     open("/tmp/coverage.xml", "w").write("<coverage")
     print("ran")
-    sys.exit(any("message" in case for case in cases))
+    sys.exit(int(os.environ.get("STATUS", any("message" in case for case in cases))))
 """
+LATE_CRASH = {"at": "1s", "for": "200ms", "crash": {"nodes": "n1", "disk": "keep"}}
 
 
 def run_suite(project, names="a b c", broken_s=0, tests=None, **more):
@@ -70,7 +71,7 @@ def test_a_test_that_stays_broken_fails_by_its_name_and_can_be_known(project):
 def test_a_service_may_take_its_time_to_recover(project):
     result = run_suite(project, broken_s=20)
     assert result.verdict == "pass"
-    assert "the tests failed at their first attempt after all faults had healed" in result.notes
+    assert "the tests passed only at a later attempt after the faults" in result.notes
 
 
 def test_a_suite_that_cannot_run_twice_is_not_blamed_on_the_faults(project):
@@ -81,3 +82,12 @@ def test_a_suite_that_cannot_run_twice_is_not_blamed_on_the_faults(project):
 
 def test_a_suite_that_skips_everything_does_not_pass(project):
     assert "skipped all of its 1 test" in run_suite(project, "skip").unknown_reason
+
+
+def test_neither_a_status_of_0_nor_a_known_test_hides_a_failure(project):
+    def failures(status):
+        result = run_suite(project, "b", broken_s=9999, tests={"environment": {"STATUS": status}}, faults=[LATE_CRASH])
+        return [one.failure for one in named_failures(result)]
+
+    assert failures(0) == ["api::b"]
+    assert failures(139) == ["python -S /app/suite.py b: status 139: ran", "api::b"]

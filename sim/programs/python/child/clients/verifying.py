@@ -87,7 +87,7 @@ def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[
         if (failure := _failed_assert(error)) is not None:
             statement, *values = getattr(failure, "explanation", ["an assertion fails"])
             text = f"{statement}: {_plain(str(failure))}" if str(failure) else statement
-            scheduler.simulator.post("verified", "fail", _place(failure), text, values)
+            scheduler.simulator.post("verified", "fail", _place(failure), text, values, _places(failure))
             return
         abort_if_unsupported(error)
         traceback.print_exc()
@@ -164,12 +164,18 @@ def _failed_assert(error: BaseException | None) -> AssertionError | None:
 
 
 def _place(error: BaseException) -> str:
-    """Return the innermost line of the user's code. The path begins at its package, so it is the same in any folder."""
-    for frame, line in reversed(list(traceback.walk_tb(error.__traceback__))):
+    """Return the innermost line of the user's code."""
+    return next(reversed(_places(error)), "")
+
+
+def _places(error: BaseException) -> list[str]:
+    """Return the lines of the user's code, outermost first. A path begins at its package, to be the same anywhere."""
+    places = []
+    for frame, line in traceback.walk_tb(error.__traceback__):
         path, package = frame.f_code.co_filename, frame.f_globals.get("__package__") or ""
         if not is_library_file(path) or _VALUES in frame.f_locals:
-            return "/".join([*filter(None, package.split(".")), path.rpartition("/")[2]]) + f":{line}"
-    return ""
+            places.append("/".join([*filter(None, package.split(".")), path.rpartition("/")[2]]) + f":{line}")
+    return places
 
 
 def _plain(text: str) -> str:
