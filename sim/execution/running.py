@@ -425,7 +425,8 @@ class Running:
         has_failed = any(verdict.status == "fail" for verdict in verdicts) and not self.scenario.known
         if self._programs.has_found_something or has_failed:
             return reasons, False
-        missed = reasons or tuple(exposure.why_untested(history))
+        is_undecided = any(verdict.undecided and verdict.kind != "landmark" for verdict in verdicts)  # that says more
+        missed = reasons or (() if is_undecided else tuple(exposure.why_untested(history)))
         others = () if reasons else tuple(self._programs.why_untested(history, verdicts))
         is_drawn = self.scenario.nemesis is not None and exposure.has_only_drawn_faults
         is_all_else_well = not others and not any(verdict.undecided for verdict in verdicts)

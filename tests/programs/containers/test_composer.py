@@ -51,7 +51,8 @@ def test_the_seed_schedules_the_commands_by_the_rules(tmp_path):
             running.append(kind)
             started.append(kind)
             seen.add(name)
-        assert result.verdict == "pass"
+        assert verdict_of(result).status == "pass"
+        assert "exchanged no data" in result.unknown_reason
         assert 1e9 < result.printed[0][0] < result.printed[1][0] < result.origin_ns
         assert [kind for kind in started if kind in ("first", "eventually", "finally")] == ["first", started[-1]]
         assert "singleton" not in started or len([kind for kind in started if kind != "anytime"]) == 3
@@ -104,7 +105,7 @@ def test_one_command_runs_as_a_singleton_beyond_the_reach_of_crashes(tmp_path, o
     result = run(
         with_commands(tmp_path, {}, singleton="sh -c 'sleep 5; echo $FROM $PWD $A'", environment={"A": 1}, **options)
     )
-    assert (result.verdict, lines(result, "db/tests")) == ("pass", [expected])
+    assert (verdict_of(result).status, lines(result, "db/tests")) == ("pass", [expected])
 
 
 @pytest.mark.parametrize("line", ["true && false", "true 'a'; false", "true\nfalse", "curl $URL"])
