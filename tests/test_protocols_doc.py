@@ -50,7 +50,7 @@ def listed(heading: str) -> set[str]:
     [
         ("of an actor", public(Actor) | ATTRIBUTES),
         ("of a disk", public(Disk) - OF_ENGINE),
-        ("of a `Model`", {one.name for one in fields(Model)}),
+        ("of a `Model`", {one.name for one in fields(Model) if not one.name.startswith("_")}),
     ],
 )
 def test_each_table_has_every_name_and_no_other(heading: str, names: set[str]) -> None:
