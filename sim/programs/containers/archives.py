@@ -24,6 +24,7 @@ _JSON_BYTES_MAX = 16 << 20
 _LAYERS_MAX = 256
 _NESTING_MAX = 4
 _NAME_KEYS = ("io.containerd.image.name", "org.opencontainers.image.ref.name")
+_PODMAN = "localhost/"  # podman puts it before the name of an image that it has built
 
 
 class _Platform(msgspec.Struct):
@@ -72,11 +73,20 @@ class _Configuration(_Platform):
 
 
 class _Listed(NamedTuple):
-    """An image in an archive. `config` and `layers` are paths in it."""
+    """An image in an archive. `config` and `layers` are paths in it.
 
-    names: Sequence[str]
-    config: str
-    layers: Sequence[str]
+    `digests` are those of its manifest and of the indexes above it. `tags` may be the names of other images.
+    """
+
+    names: Sequence[str] = ()
+    config: str = ""
+    layers: Sequence[str] = ()
+    digests: Sequence[str] = ()
+    tags: Sequence[str] = ()
+
+    def has_name(self, name: str) -> bool:
+        """As in Docker, a digest decides alone."""
+        return name.partition("@")[2] in self.digests or full_name(name) in map(full_name, self.names)
 
 
 def full_name(name: str) -> str:
@@ -102,15 +112,25 @@ class Archive:
         self._tar = tar
         self._members = {normpath(member.name): member for member in tar or ()}
         if self._has("version") and self._has("manifest.json"):  # skopeo's `dir:` has the blobs beside one manifest
-            whole = self._below(self._decode("manifest.json", _Manifest), (), 0)
+            whole = self._below(self._decode("manifest.json", _Manifest), _Listed(), 0)
             self._listed = [_Listed((), basename(one.config), [*map(basename, one.layers)]) for one in whole]
-        elif self._has("manifest.json"):
-            saved = self._decode("manifest.json", list[_SavedImage])
-            self._listed = [_Listed(one.repo_tags or (), one.config, one.layers) for one in saved]
-        elif self._has("index.json"):
-            self._listed = list(self._below(self._decode("index.json", _Manifest), (), _NESTING_MAX))
+        elif self._has("manifest.json") or self._has("index.json"):
+            self._listed = self._from_index_and_manifest()
         else:
             raise Unavailable("it has neither index.json nor manifest.json; expected an OCI layout or `docker save`")
+
+    def _from_index_and_manifest(self) -> list[_Listed]:
+        """`docker save` writes both. Only the index has digests, and other platforms than the saving machine's."""
+        index = self._decode("index.json", _Manifest) if self._has("index.json") else _Manifest()
+        indexed = list(self._below(index, _Listed(), _NESTING_MAX))
+        saved = self._decode("manifest.json", list[_SavedImage]) if self._has("manifest.json") else []
+        known = {full_name(name) for one in indexed for name in one.names}
+        further = [
+            _Listed(names, one.config, one.layers)
+            for one in saved
+            if (names := [name for name in one.repo_tags or () if full_name(name) not in known]) or not indexed
+        ]
+        return [*indexed, *further]
 
     def _has(self, name: str) -> bool:
         return name in self._members if self._tar else (self._path / name).is_file()
@@ -133,23 +153,31 @@ class Archive:
         except (msgspec.DecodeError, UnicodeError) as error:
             raise Unavailable(f"its {name} is damaged: {error}") from None
 
-    def _below(self, manifest: _Manifest, names: Sequence[str], depth: int) -> Iterator[_Listed]:
+    def _below(self, manifest: _Manifest, above: _Listed, depth: int) -> Iterator[_Listed]:
         if manifest.config is not None:
-            yield _Listed(names, manifest.config.path, [layer.path for layer in manifest.layers or ()])
+            yield above._replace(config=manifest.config.path, layers=[layer.path for layer in manifest.layers or ()])
+        is_saved = self._has("manifest.json")
         for one in manifest.manifests or () if depth else ():
-            if one.platform is None or one.platform.name == _OURS:
-                own = [name for key, name in (one.annotations or {}).items() if key in _NAME_KEYS]
-                yield from self._below(self._decode(one.path, _Manifest), [*names, *own], depth - 1)
+            was_left_out = is_saved and not self._has(one.path)  # an index also lists what was never pulled
+            if was_left_out or (one.platform is not None and one.platform.name != _OURS):
+                continue
+            names, tags = ([text for key, text in (one.annotations or {}).items() if key == own] for own in _NAME_KEYS)
+            if not names and not is_saved:  # only a plain layout has its names there
+                names, tags = tags, []
+            inner = _Listed([*above.names, *names], digests=[*above.digests, one.digest], tags=[*above.tags, *tags])
+            yield from self._below(self._decode(one.path, _Manifest), inner, depth - 1)
 
     def named(self, name: str) -> list[_Listed]:
-        return [one for one in self._listed if full_name(name) in map(full_name, one.names)]
+        exact, of_podman = ([one for one in self._listed if one.has_name(prefix + name)] for prefix in ("", _PODMAN))
+        return exact or of_podman
 
     def image(self, name: str = "") -> Image:
         """Unpack the image of this name, or the only one."""
-        found = self.named(name)[:1] if name else self._listed
+        tagged = [one for one in self._listed if name in one.tags]
+        found = self.named(name)[:1] or tagged if name else self._listed
         if len({one.config for one in found}) != 1:
             names = ", ".join(sorted({name for one in self._listed for name in one.names})) or "no name"
-            problem = f"no image {name!r}" if name else "several images" if found else f"no image for {_OURS}"
+            problem = "several images" if found else f"no image {name!r}" if name else f"no image for {_OURS}"
             raise Unavailable(f"it has {problem}" + f"; write PATH:NAME, with one of: {names}" * bool(self._listed))
         image_id = "sha256:" + hashlib.sha256(self._read(found[0].config)).hexdigest()
         return cached_image(image_id) or self._unpack(image_id, found[0])
