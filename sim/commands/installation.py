@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import sys
 from importlib.util import find_spec
 from typing import NamedTuple
 
@@ -14,6 +15,15 @@ from sim.programs.linux.x86_64.build import built_parts
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import LoadedScenario, load_text
 from sim.world.crash_site import ModelCrash
+
+_PROBE = """
+import mmap, threading
+print(id(None), id(object()), id(bytes(4000)), id(bytes(1 << 20)), open("/proc/self/maps").read())
+threading.Thread().start()
+mmap.mmap(-1, 1 << 40, mmap.MAP_PRIVATE)
+print("reserved")
+"""
+"""It shows its addresses, makes the C library try clone3, and reserves more memory than a host has."""
 
 
 class Part(NamedTuple):
@@ -34,7 +44,7 @@ def examine_installation() -> list[Part]:
     return [
         _extra("programs", "greenlet"),
         compiler,
-        *([_ptrace(), *map(_server, servers)] if compiler.ok else []),
+        *([*_tracing(), *map(_server, servers)] if compiler.ok else []),
         _extra("containers", "cryptography", "zstandard"),
         _compose(),
         _images(),
@@ -58,6 +68,31 @@ def _compiler() -> Part:
 
 def _scenario(**system: object) -> LoadedScenario:
     return load_text(json.dumps({"version": 2, "name": "doctor", "duration": "1s", "systems": {"main": system}}))
+
+
+def _tracing() -> list[Part]:
+    """Run one seed here twice, and once as in a container."""
+    from sim.programs.linux.host_limits import host_limits  # these exist only on Linux
+    from sim.programs.linux.x86_64.container_profile import under_container_profile
+
+    if not (traced := _ptrace()).ok:
+        return [traced]
+    loaded = _scenario(model="program", parameters={"command": [sys.executable, "-I", "-S", "-c", _PROBE], "job": True})
+    try:
+        first, second = run(loaded), run(loaded)
+    except ModelCrash as error:
+        return [traced, Part("addresses", False, str(error).partition("\n")[0])]
+    repeats = bool(first.printed) and first.fingerprint == second.fingerprint
+    addresses = Part("addresses", repeats, "they repeat in each run" if repeats else "two runs of one seed differ")
+    limits = "; ".join(note for _, note in host_limits())
+    reserves = not limits and any(text == "reserved" for *_, text in first.printed)
+    memory = Part("memory", reserves, "a program can reserve 1 TiB" if reserves else limits or "reserving 1 TiB fails")
+    try:
+        is_same = under_container_profile(lambda: run(loaded)).fingerprint == first.fingerprint
+        detail = f"a run is {'the' if is_same else 'not the'} same under an imitation of Docker's default profile"
+    except (ModelCrash, OSError) as error:
+        is_same, detail = False, str(error).partition("\n")[0]
+    return [traced, addresses, memory, Part("seccomp", is_same, detail)]
 
 
 def _ptrace() -> Part:

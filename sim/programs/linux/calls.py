@@ -117,7 +117,7 @@ always(
     "add_key bpf fanotify_init fanotify_mark "
     "io_uring_enter io_uring_register io_uring_setup kcmp keyctl landlock_add_rule landlock_create_ruleset "
     "landlock_restrict_self memfd_secret migrate_pages modify_ldt move_pages name_to_handle_at open_by_handle_at "
-    "perf_event_open process_vm_readv process_vm_writev quotactl quotactl_fd request_key seccomp "
+    "perf_event_open process_vm_readv process_vm_writev quotactl quotactl_fd request_key "
     "set_mempolicy_home_node sysfs userfaultfd",
     -ENOSYS,
 )

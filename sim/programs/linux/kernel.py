@@ -39,6 +39,7 @@ from sim.programs.linux.fs import files
 from sim.programs.linux.fs.disk_fs import DiskFileSystem
 from sim.programs.linux.fs.generated import Tree
 from sim.programs.linux.fs.vfs import Directory, Regular, VNode
+from sim.programs.linux.host_limits import host_limits
 from sim.programs.linux.net import sockets
 from sim.programs.linux.net.inet import InetSocket
 from sim.programs.linux.net.unix import UnixSocket
@@ -205,6 +206,8 @@ class LinuxKernel:
         self, cwd: Directory, path: str, arguments: Sequence[str], environment: Mapping[str, str], stdio: Sequence[File]
     ) -> None:
         """Create the first process, with `stdio` as its standard files if given. Raise Errno if `path` cannot run."""
+        for subject, text in host_limits():
+            self.note(subject, text)
         if lacks_features():
             self.note("processor", "this processor lacks parts of x86-64-v3, so this run may not repeat on another")
         self.first = self.spawn(cwd, path, arguments, environment, stdio)
@@ -334,6 +337,7 @@ class LinuxKernel:
     def _await_call(self, thread: Thread, stop: int) -> int:
         """Handle a stop that is no call. Returns the number of a call that came after all, or else a negative one."""
         real = thread.real
+        stop = real.past_mappings(stop)
         if stop == INTERRUPTED:
             found = self._spinners.await_stop(thread)
             if isinstance(found, Cycle):
@@ -342,7 +346,10 @@ class LinuxKernel:
             stop = found
         if stop == GONE:
             name = os.path.basename(thread.process.executable)
-            raise Stuck(f"{name} was killed from outside the simulation; see whether the machine ran out of memory")
+            raise Stuck(
+                f"{name} was killed from outside the simulation; see whether the machine ran out of memory, "
+                "or has a seccomp filter that kills"
+            )
         if stop in (RDTSC, RDTSCP):
             self.clock.jitter()
             real.answer_rdtsc(stop, self.clock.monotonic())

@@ -13,7 +13,7 @@ from sim.programs.linux.descriptors import Zero
 from sim.programs.linux.fs.vfs import Regular
 from sim.programs.linux.tasks import SharedMapping, Thread
 from sim.programs.linux.x86_64.abi import PAGE
-from sim.programs.linux.x86_64.tracee import HUGE_PAGE, MAP_FIXED_NOREPLACE
+from sim.programs.linux.x86_64.tracee import HUGE_PAGE, MAP_FIXED_NOREPLACE, RESERVED_BYTES_MAX, Tracee
 
 if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
@@ -22,6 +22,7 @@ _MAP_LOCKED = 0x2000
 _MAP_HUGETLB = 0x40000
 _MREMAP_MAYMOVE = 1
 _MREMAP_FIXED = 2
+_MREMAP_DONTUNMAP = 4
 _MS_SYNC = 4
 _IPC_RMID = 0
 _IPC_STAT = 2
@@ -57,13 +58,8 @@ def sys_mmap(thread: Thread, address: int, size: int, protection: Int, flags: In
 @system_call
 def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: Int, target: int) -> int:
     """Follow a shared mapping to its new place, so that the futexes in it are still found."""
-    if flags == _MREMAP_MAYMOVE and new_size > HUGE_PAGE - PAGE:  # see `Tracee.map`
-        with suppress(Errno):
-            return sys_mremap(thread, address, size, new_size, 0, 0)
-        flags |= _MREMAP_FIXED
-        target = thread.real.free_address(new_size)
     try:
-        start = thread.real.call("mremap", address, size, new_size, flags, target)
+        start = _remap(thread.real, address, size, new_size, flags, target)
     except Errno as error:
         if error.code == EFAULT and size > PAGE:  # it may span two mappings
             thread.real.note_bounds_shown()
@@ -74,6 +70,26 @@ def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: In
                 thread.real.note_bounds_shown()  # a snapshot may have only the mapped part of a file without a name
             return _record(thread, start, new_size, old.backing, old.offset + address - old.start)
     return start
+
+
+def _remap(real: Tracee, address: int, size: int, new_size: int, flags: int, target: int) -> int:
+    """As in `Tracee.map`, neither the place nor the success depends on the host."""
+    may_move = flags & ~_MREMAP_DONTUNMAP == _MREMAP_MAYMOVE
+    if may_move and (real.places_memory or (new_size > HUGE_PAGE - PAGE and flags == _MREMAP_MAYMOVE)):
+        if flags == _MREMAP_MAYMOVE:
+            with suppress(Errno):
+                return _remap(real, address, size, new_size, 0, 0)
+        flags |= _MREMAP_FIXED
+        target = real.free_address(new_size)
+    size = -(-size // PAGE) * PAGE
+    if size > 0 and new_size - size > RESERVED_BYTES_MAX:  # Linux compares each growth with the host's memory
+        if flags == _MREMAP_MAYMOVE | _MREMAP_FIXED and real.is_free(target, new_size):
+            address, flags = real.call("mremap", address, size, size, flags, target), 0
+        if not flags and real.is_free(address + size, new_size - size):
+            for larger in range(size + RESERVED_BYTES_MAX, new_size, RESERVED_BYTES_MAX):
+                real.call("mremap", address, size, larger, 0)
+                size = larger
+    return real.call("mremap", address, size, new_size, flags, target)
 
 
 def _record(thread: Thread, start: int, size: int, backing: object, offset: int = 0) -> int:

@@ -118,7 +118,9 @@ class LinuxNode(Supervised):
         except Unavailable as error:
             raise self._abort_error(str(error)) from None
         except Errno as error:
-            raise self._abort_error(f"cannot execute it: {os.strerror(error.code)}; {self.advice_on_exec}") from None
+            hints = (text for subject, text in node._world.notes.items() if subject.startswith("line ends"))
+            advice = next(hints, self.advice_on_exec)
+            raise self._abort_error(f"cannot execute it: {os.strerror(error.code)}; {advice}") from None
         assert kernel.first is not None
         cpu_affinity.pin(kernel.first.real.pid)
         self._readiness.on_launched(self._launched_at)

@@ -5,7 +5,7 @@ from errno import EINVAL, ENODEV, EPERM
 from typing import Final, NamedTuple
 
 from sim.programs.abi.structure import INT, LONG
-from sim.programs.linux import credentials
+from sim.programs.linux import credentials, seccomp
 from sim.programs.linux.calls import Errno, Int, Unsupported, system_call
 from sim.programs.linux.clocks import TIMER_SLACK
 from sim.programs.linux.signals import SIGNAL_MAX
@@ -99,6 +99,8 @@ OPTIONS: Final[dict[int, Option]] = {
     14: Option("PR_SET_TIMING", SIMULATED, _sets("timing", (0,))),
     15: Option("PR_SET_NAME", SIMULATED, _set_name),
     16: Option("PR_GET_NAME", SIMULATED, _writes(lambda thread: thread.name.ljust(NAME_SIZE, b"\0"))),
+    21: Option("PR_GET_SECCOMP", SIMULATED, _gets("seccomp")),
+    22: Option("PR_SET_SECCOMP", ACCEPTED, seccomp.set_mode, "As with `seccomp`, the filter is not enforced."),
     23: Option("PR_CAPBSET_READ", SIMULATED, credentials.read_bounding_set),
     24: Option("PR_CAPBSET_DROP", SIMULATED, credentials.drop_from_bounding_set),
     25: Option("PR_GET_TSC", SIMULATED, _writes(lambda _: INT.pack(_TSC_ENABLE))),
@@ -123,7 +125,6 @@ OPTIONS: Final[dict[int, Option]] = {
     0x5961_6D61: Option("PR_SET_PTRACER", ACCEPTED, _returns(0)),
     59: Option("PR_SET_SYSCALL_USER_DISPATCH", REFUSED, None),
     **_absent("It needs a privilege.", EPERM, {35: "PR_SET_MM", 57: "PR_SET_IO_FLUSHER", 58: "PR_GET_IO_FLUSHER"}),
-    **_absent("As without seccomp.", EINVAL, {21: "PR_GET_SECCOMP", 22: "PR_SET_SECCOMP"}),
     **_absent("As without core scheduling.", EINVAL, {62: "PR_SCHED_CORE"}),
     **_absent(
         "As on a processor without these controls.",

@@ -1,6 +1,7 @@
 """The life of threads and processes: clone, execve, exit and wait."""
 
 import os
+import re
 import stat
 from collections.abc import Sequence
 from contextlib import ExitStack
@@ -18,7 +19,7 @@ from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, Unsuppor
 from sim.programs.linux.fs import vfs
 from sim.programs.linux.fs.host_fs import host_node
 from sim.programs.linux.tasks import INIT, NAME_SIZE, AddressSpace, Process, Thread, wake_all
-from sim.programs.linux.x86_64 import loader
+from sim.programs.linux.x86_64 import layout, loader
 from sim.programs.linux.x86_64.abi import Sigaction
 from sim.programs.linux.x86_64.tracee import ARG_MAX
 
@@ -32,6 +33,7 @@ _DETACHED, _CHILD_SETTID = 0x40_0000, 0x100_0000
 _OF_THREADS = _VM | _FS | _FILES | _SIGHAND | _THREAD
 _OPTIONAL = _SYSVSEM | _SETTLS | _PARENT_SETTID | _CHILD_CLEARTID | _DETACHED | _CHILD_SETTID
 _INTERPRETERS_MAX = 5
+_WINDOWS_LINE_ENDS = "has Windows line ends (CRLF), so its #! line ends in a carriage return; convert them to LF"
 _ARGUMENT_BYTES_MAX = 128 << 10
 _WORD_OVERHEAD = 9  # an argument's pointer and its zero byte
 _WAIT_FOR_THREADS = -1 << 29  # __WNOTHREAD, __WALL and __WCLONE
@@ -124,9 +126,12 @@ def _find_binary(thread: Thread, path: str, arguments: Sequence[bytes]) -> tuple
         head = node.read(0, 256)
         if head.startswith(ELF_MAGIC):
             return node, entry.path, arguments
-        interpreter = head[2:].partition(b"\n")[0].strip().split(maxsplit=1)
-        if not head.startswith(b"#!") or not interpreter:
+        line = head[2:].partition(b"\n")[0].partition(b"\0")[0].strip(b" \t")  # a carriage return is no blank
+        if not head.startswith(b"#!") or not line:
             raise Errno(ENOEXEC)
+        interpreter = re.split(rb"[ \t]+", line, maxsplit=1)
+        if line.endswith(b"\r"):
+            thread.kernel.note(f"line ends of {entry.path}", f"{entry.path} {_WINDOWS_LINE_ENDS}")
         arguments = [*interpreter, os.fsencode(path), *arguments[1:]]
         path = os.fsdecode(interpreter[0])
     raise Errno(ELOOP)
@@ -175,7 +180,7 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
         own = thread.credentials = thread.credentials.after_exec(mode, *binary.owner(thread.credentials))
         try:
             loader.clear(thread.real, program, arguments, environment)
-            thread.real.prepare_memory(kernel.clock.fd)
+            layout.prepare(thread.real, kernel.clock.fd)
             if not loader.load(thread.real, program, interpreter):
                 kernel.note_missed_traps(executable)
         except Errno:  # this is behind the point of no return

@@ -63,7 +63,7 @@ class Spinners:
                 real.watch_closely()
                 self._first_look = _FIRST_LOOK_MIN
                 return cycle
-            stop = real.resume(real.address)
+            stop = real.past_mappings(real.resume(real.address))
             self._first_look = min(next_look, _FIRST_LOOK_MAX)
         return stop
 

@@ -40,7 +40,7 @@ def assert_like_linux(binary: Path, *arguments: object, seeds: range) -> None:
     for seed in seeds:
         result = on_node([binary, *arguments], seed=seed)
         assert output(result) == expected
-        assert [note for note in result.notes if not note.startswith("binaries")] == []
+        assert [note for note in result.notes if not note.startswith(("binaries", "seccomp has installed"))] == []
 
 
 def calls_of(result: Run) -> set[str]:

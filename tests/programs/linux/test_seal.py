@@ -18,7 +18,7 @@ from tests.programs.linux.running import compile_c, needs_linux, on_node, output
 
 pytestmark = needs_linux
 
-ALLOW, TRACE, KILL = 0x7FFF_0000, 0x7FF0_0000, 0x8000_0000
+ALLOW, TRACE, TRAP, KILL = 0x7FFF_0000, 0x7FF0_0000, 0x3_0000, 0x8000_0000
 X86_64, I386 = 0xC000_003E, 0x4000_0003
 Rules = list[tuple[int, int, int, int]]
 
@@ -39,7 +39,7 @@ def evaluate(rules: Rules, number: int, *arguments: int, architecture: int = X86
         code, yes, no, constant = rules[at]
         at += 1
         if code == 0x06:
-            return constant
+            return constant & 0xFFFF_0000
         if code == 0x20:
             (value,) = struct.unpack_from("I", data, constant)
         else:
@@ -48,7 +48,7 @@ def evaluate(rules: Rules, number: int, *arguments: int, architecture: int = X86
 
 def test_only_calls_on_the_own_memory_reach_the_kernel(rules: Rules) -> None:
     numbers = [*range(1024), *range(1 << 30, (1 << 30) + 1024), 0xFFFF_FFFF]  # with those of the x32 ABI
-    allowed = {CALL_NAMES.get(number) for number in numbers if evaluate(rules, number) != TRACE}
+    allowed = {CALL_NAMES.get(number) for number in numbers if evaluate(rules, number) not in (TRACE, TRAP)}
     assert allowed == {"brk", "mprotect", "munmap", "arch_prctl", "sigaltstack", "madvise"}
     assert {evaluate(rules, number, architecture=I386) for number in numbers} == {KILL}
 

@@ -118,7 +118,7 @@ class Executable:
                         real.memory.write(first + one.p_filesz, bytes(zeros - first - one.p_filesz))
                 if (size := _up(first + one.p_memsz) - zeros) > 0:
                     flags = MAP_PRIVATE | MAP_FIXED | MAP_ANONYMOUS
-                    real.call("mmap", zeros, size, protection | PROT_READ | PROT_WRITE, flags, -1, 0)
+                    real.map(zeros, size, protection | PROT_READ | PROT_WRITE, flags)
         return has_all_traps
 
 

@@ -12,9 +12,9 @@ import socket
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from errno import E2BIG, EFAULT, ENOMEM
+from errno import E2BIG, EFAULT, EINVAL, ENOMEM
 from functools import cache
-from mmap import MAP_ANONYMOUS, MAP_PRIVATE, MAP_SHARED, PROT_EXEC, PROT_READ, PROT_WRITE
+from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PROT_EXEC, PROT_READ, PROT_WRITE
 from posix import pread, pwrite  # during a run, the functions of `os` are wrapped by the guard
 from typing import Final
 
@@ -36,13 +36,16 @@ from sim.programs.linux.x86_64.instructions import REGISTER_NAMES
 from sim.programs.linux.x86_64.traps import TRAP, find_traps
 from sim.world.units import MS
 
-GONE, INTERRUPTED, RDTSC, RDTSCP = range(-5000, -4996)
+GONE, INTERRUPTED, RDTSC, RDTSCP, PLACE = range(-5000, -4995)
 """What `resume` returns besides the number of a call and the negated signal of a fault."""
 
 HUGE_PAGE: Final = 2 << 20
 MAPPINGS_END: Final = 0x7FFF_F7F0_0000
 """A program's mappings lie below this address. Above it are only the real vDSO and the stack."""
-_REAL_MAPPINGS_END = 0x7FFF_F7FF_F000
+RESERVED_BYTES_MAX: Final = 256 << 20
+"""Linux refuses to reserve more at once than the host has, so a larger mapping gets MAP_NORESERVE."""
+_LOWEST_HINT = 0x1_0000
+_LOW_ADDRESSES = range(1 << 30, 2 << 30)  # those of MAP_32BIT
 CLOCK_PAGE: Final = 0x6F00_0000_0000
 VDSO = CLOCK_PAGE + PAGE
 _GADGET = VDSO + PAGE - 2  # a syscall instruction
@@ -65,16 +68,19 @@ _WORDS = _FLOATS + FloatRegisters.size // 8
 _UC_SIGMASK = SignalContext.fields["uc_sigmask"].offset
 _CARRY_FLAG, _ARITHMETIC_FLAGS = 0x1, 0x8D5
 _PAGES_IN_USE = re.compile(rb"[\x40-\xff]+")  # present or swapped, by the highest bytes of /proc/PID/pagemap
+_SPANS = re.compile(rb"^(\w+)-(\w+)", re.MULTILINE)
 _WATCH_PERIOD, _CLOSE_WATCH_PERIOD = 100 * MS, 2 * MS
 MAP_FIXED, _MAP_32BIT, _MAP_NORESERVE, MAP_FIXED_NOREPLACE = 0x10, 0x40, 0x4000, 0x10_0000
 _SA_NODEFER, _SA_RESETHAND, _WALL = 1 << 30, 1 << 31, 1 << 30
-_ARCH_SET_CPUID, _AT_EMPTY_PATH = 0x1012, 0x1000
+_AT_EMPTY_PATH = 0x1000
+
+PLACE_MEMORY: Final = "SEEDSTORM_PLACE_MEMORY"
+"""With this variable set to 1, address randomisation stays on, as it must in a container."""
 
 _LAUNCH_FAILURES = {
     101: "ptrace is forbidden here; in Docker add --cap-add SYS_PTRACE, and do not run under strace or a debugger",
-    102: "address randomisation cannot be turned off here; in Docker add --security-opt seccomp=unconfined",
-    103: "this kernel takes no seccomp filter; use an ordinary Linux machine, not an emulator",
-    104: "the stack cannot be limited to 8 MiB; raise the hard limit (ulimit -Hs)",
+    102: "this kernel takes no seccomp filter; use an ordinary Linux machine, not an emulator",
+    103: "the stack cannot be limited to 8 MiB; raise the hard limit (ulimit -Hs)",
 }
 
 
@@ -118,11 +124,14 @@ class Launcher:
         self._socket, self._far_end = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.has_shown_copy = False
         """Whether a program may have noticed that it comes from a snapshot."""
+        self.places_memory = False
+        """Whether the host's addresses are random, so that the simulator chooses every one. See layout.py."""
 
     def launch(self) -> "Tracee":
         """Return a sealed process that waits to be told what to execute."""
         actions = [(os.POSIX_SPAWN_DUP2, self._far_end.fileno(), 0)]
-        pid = os.posix_spawn(built_parts() / "launcher", ["launcher"], {}, file_actions=actions)
+        words = ["launcher", "place"] if os.environ.get(PLACE_MEMORY) == "1" else ["launcher"]
+        pid = os.posix_spawn(built_parts() / "launcher", words, {}, file_actions=actions)
         tracee = Tracee(self, pid, pid)
         stop = _tracer().adopt(tracee.address)
         if stop != GONE:
@@ -132,6 +141,7 @@ class Launcher:
         if stop == GONE:
             status = os.waitstatus_to_exitcode(tracee.words[_STATUS])
             raise Unavailable(_LAUNCH_FAILURES.get(status, f"the launcher ended with status {status}"))
+        self.places_memory = bool(tracee.words[_ARGS])
         tracee.memory = Memory(pid)
         tracee.map_support_pages(tracee.words[_RIP] - len(SYSCALL))
         return tracee
@@ -199,7 +209,22 @@ class Tracee:
 
     def await_call(self) -> int:
         """Go on waiting after `resume` has returned INTERRUPTED."""
-        return int(_tracer().await_call(self.address))
+        return self.past_mappings(_tracer().await_call(self.address))
+
+    def past_mappings(self, stop: int) -> int:
+        """Make the mappings for which the thread stops with PLACE, and return its first other stop."""
+        while stop == PLACE:
+            address, size, protection, flags, _, offset = self.words[_ARGS:_PID]
+            try:
+                self.set_result(self.map(address, size, protection, flags, -1, offset))
+            except Errno as error:
+                self.set_result(-error.code)
+            stop = self.resume(self.address)
+        return stop
+
+    @property
+    def places_memory(self) -> bool:
+        return self._launcher.places_memory
 
     def cpu_ns(self) -> int:
         """Return the real processor time of the whole process."""
@@ -310,25 +335,49 @@ class Tracee:
             return self.map(address, size, protection, flags, lent, offset)
 
     def map(self, address: int, size: int, protection: int, flags: int, lent: int = -1, offset: int = 0) -> int:
-        """Call mmap. Only some versions of Linux align a large mapping, so the place of one is chosen here."""
-        if size > HUGE_PAGE - PAGE and not flags & (MAP_FIXED | MAP_FIXED_NOREPLACE | _MAP_32BIT):
+        """Call mmap, with a result that is the same on every host."""
+        if size <= 0:
+            raise Errno(ENOMEM if size else EINVAL)
+        if size > RESERVED_BYTES_MAX:
+            flags |= _MAP_NORESERVE
+        is_large = size > HUGE_PAGE - PAGE and not flags & _MAP_32BIT
+        if not flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) and (is_large or self.places_memory):
             flags |= MAP_FIXED_NOREPLACE
-            if address >= HUGE_PAGE:
+            if address >= (HUGE_PAGE if is_large else PAGE):
                 with suppress(Errno):
-                    return self.call("mmap", address // PAGE * PAGE, size, protection, flags, lent, offset)
-            address = self.free_address(size)
+                    hint = max(address // PAGE * PAGE, _LOWEST_HINT)
+                    return self.call("mmap", hint, size, protection, flags, lent, offset)
+            address = self._free_low_address(size) if flags & _MAP_32BIT else self.free_address(size)
         return self.call("mmap", address, size, protection, flags, lent, offset)
 
+    def _spans(self) -> list[tuple[bytes, bytes]]:
+        """Return the bounds of each mapping, in hexadecimal."""
+        with open(f"/proc/{self.pid}/maps", "rb", buffering=0) as file:
+            return _SPANS.findall(file.readall())
+
     def free_address(self, size: int) -> int:
-        """Return the highest address with room for a mapping, as Linux does for a small one."""
+        """Return the highest address with room for a mapping. Only some versions of Linux would align a large one."""
         end = MAPPINGS_END
-        for taken in (_addresses(span) for span, *_ in reversed(self.mappings())):
-            if end - taken.stop >= size:
+        for start, stop in reversed(self._spans()):
+            if end - int(stop, 16) >= size:
                 break
-            end = min(end, taken.start)
+            end = min(end, int(start, 16))
         if end - size < HUGE_PAGE:
             raise Errno(ENOMEM)
         return (end - size) // PAGE * PAGE
+
+    def is_free(self, address: int, size: int) -> bool:
+        return all(int(stop, 16) <= address or address + size <= int(start, 16) for start, stop in self._spans())
+
+    def _free_low_address(self, size: int) -> int:
+        address = _LOW_ADDRESSES.start
+        for start, stop in self._spans():
+            if int(start, 16) - address >= size:
+                break
+            address = max(address, int(stop, 16))
+        if address + size > _LOW_ADDRESSES.stop:
+            raise Errno(ENOMEM)
+        return address
 
     def set_traps(self, fd: int, start: int, size: int, offset: int) -> bool:
         """Set the traps of a file in a private mapping of it. Returns False if the real machine may still show."""
@@ -387,7 +436,7 @@ class Tracee:
         return child
 
     def execute(self, fd: int, arguments: Sequence[bytes], environment: Sequence[bytes]) -> None:
-        """Replace the program. The process must have no other thread, and `prepare_memory` must follow."""
+        """Replace the program. The process must have no other thread, and `layout.prepare` must follow."""
         pointers: list[int] = []
         at = _SCRATCH + 8 * (len(arguments) + len(environment) + 3)
         for words in (arguments, environment):
@@ -408,16 +457,6 @@ class Tracee:
         _tracer().load(self.address)
         self.memory.close()
         self.memory = Memory(self.pid)
-
-    def prepare_memory(self, clock_fd: int) -> None:
-        """Add our vDSO and clock to the stub. The real vDSO varies in size, so the addresses below it are filled up."""
-        self.map_support_pages(self.words[_RIP])
-        self.map_file(clock_fd, CLOCK_PAGE, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, 0)
-        starts = (_addresses(span).start for span, *_ in self.mappings())
-        end = min(_REAL_MAPPINGS_END, *(start for start in starts if start > MAPPINGS_END))
-        self.call("mmap", MAPPINGS_END, end - MAPPINGS_END, 0, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0)
-        with suppress(Errno):  # not every processor can trap cpuid
-            self.call("arch_prctl", _ARCH_SET_CPUID, 0)
 
     def exit_thread(self) -> None:
         self.call("exit", 0)

@@ -20,8 +20,8 @@ struct tracee {
     struct user_fpregs_struct floats; /* only after `interrupt` and `single_step` */
 };
 
-enum { GONE = -5000, INTERRUPTED, RDTSC, RDTSCP };
-enum { SECCOMP_STOP = SIGTRAP | PTRACE_EVENT_SECCOMP << 8, SYSCALL_STOP = SIGTRAP | 0x80 };
+enum { GONE = -5000, INTERRUPTED, RDTSC, RDTSCP, PLACE };
+enum { SECCOMP_STOP = SIGTRAP | PTRACE_EVENT_SECCOMP << 8, SYSCALL_STOP = SIGTRAP | 0x80, FROM_FILTER = 1 /* SYS_SECCOMP */ };
 
 static int wait_once(struct tracee *t) {
     int status = 0;
@@ -107,18 +107,24 @@ static void emulate_cpuid(struct user_regs_struct *r) {
     r->rax = answer.a, r->rbx = answer.b, r->rcx = answer.c, r->rdx = answer.d, r->rip += 2;
 }
 
+/* Whether a stop is the filter's TRAP. The kernel has then skipped the call. */
+static int is_trapped(struct tracee *t, int stop, siginfo_t *info) {
+    return stop == SIGSYS && !ptrace(PTRACE_GETSIGINFO, t->tid, 0, info) && info->si_code == FROM_FILTER;
+}
+
 /* Wait for a running thread. Returns the number of its next call, minus the signal of a fault, or a constant above. */
 long await_call(struct tracee *t) {
     struct user_regs_struct *r = &t->regs;
+    siginfo_t info;
     for (;;) {
         int stop = wait_once(t);
         if (stop < 0) return stop;
         load(t);
-        if (stop == SECCOMP_STOP) {
+        if (stop == SECCOMP_STOP || is_trapped(t, stop, &info)) {
             long *a = t->args;
             a[0] = r->rdi, a[1] = r->rsi, a[2] = r->rdx, a[3] = r->r10, a[4] = r->r8, a[5] = r->r9;
-            t->at_entry = 1;
-            return (unsigned)r->orig_rax;
+            t->at_entry = stop == SECCOMP_STOP;
+            return !t->at_entry && info.si_errno ? (long)PLACE : (long)(unsigned)r->orig_rax;
         }
         int is_fault = stop == SIGSEGV || stop == SIGBUS || stop == SIGFPE || stop == SIGILL || stop == SIGTRAP;
         if (is_fault && !ptrace(PTRACE_GETSIGINFO, t->tid, 0, &t->fault) && t->fault.si_code > 0) {
@@ -147,6 +153,7 @@ static void load_with_floats(struct tracee *t) {
 
 /* Stop a running thread. If it has just come to a stop of its own, it will come to that one again. */
 long interrupt(struct tracee *t) {
+    siginfo_t info;
     syscall(SYS_tgkill, t->pid, t->tid, SIGSTOP);
     for (;;) {
         int stop = wait_once(t);
@@ -154,7 +161,7 @@ long interrupt(struct tracee *t) {
         if (stop == GONE) return GONE;
         load_with_floats(t);
         if (stop == SIGSTOP) return 0;
-        if (stop == SECCOMP_STOP) t->regs.rax = t->regs.orig_rax, t->regs.rip -= 2;
+        if (stop == SECCOMP_STOP || is_trapped(t, stop, &info)) t->regs.rax = t->regs.orig_rax, t->regs.rip -= 2;
         if (stop == SIGTRAP) t->regs.rip -= 1; /* int3 */
         store(t);
         ptrace(PTRACE_CONT, t->tid, 0, 0);
@@ -171,7 +178,8 @@ long single_step(struct tracee *t) {
     return stop == SIGTRAP;
 }
 
-/* Make a stopped thread run a real call. `gadget` is the address of a syscall instruction. `regs` stays as it is. */
+/* Make a stopped thread run a real call, which the filter must not TRAP.
+   `gadget` is the address of a syscall instruction. `regs` stays as it is. */
 long inject(struct tracee *t, long gadget, long nr, long a, long b, long c, long d, long e, long f) {
     struct user_regs_struct r = t->regs;
     int stops = t->at_entry ? 1 : 2;
