@@ -21,6 +21,8 @@ from sim.programs.linux.fs.vfs import Directory, Regular, walk
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.tasks import INIT
+from sim.programs.machine import name_server
+from sim.programs.machine.addresses import DOCKER_NAME_SERVER, NAME_SERVER
 from sim.programs.machine.machine import Machine
 from sim.programs.placeholders import escaped
 
@@ -58,6 +60,7 @@ class ContainerNode(LinuxNode):
     def _mount(self, kernel: LinuxKernel, *, is_new_disk: bool) -> Directory:
         command, options, config = self._command, self._options, self._container.config
         assert isinstance(kernel.disk, LayeredFileSystem)
+        self.machine.name_servers = ((NAME_SERVER, name_server.PORT), (DOCKER_NAME_SERVER, name_server.PORT))
         kernel.host = self._expand(options.hostname, self.machine) or kernel.host
         kernel.count_ids_from(_PID_BEHIND_INIT if options.init else INIT)
         workdir = _absolute(options.workdir or config.working_dir or "/")

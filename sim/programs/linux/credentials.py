@@ -20,7 +20,7 @@ USER: Final = 1000
 """The user and group id of a program outside a container."""
 CAPABILITY_MAX: Final = 40
 CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_KILL = (1 << bit for bit in (0, 1, 3, 4, 5))
-CAP_SETGID, CAP_SETUID, CAP_SETPCAP, CAP_SYS_CHROOT = (1 << bit for bit in (6, 7, 8, 18))
+CAP_SETGID, CAP_SETUID, CAP_SETPCAP, CAP_NET_RAW, CAP_SYS_CHROOT = (1 << bit for bit in (6, 7, 8, 13, 18))
 CONTAINER_CAPABILITIES: Final = 0xA804_25FB
 """Those that Docker gives by default."""
 KEEP_CAPS: Final = 0x10

@@ -10,14 +10,13 @@ from typing import TYPE_CHECKING
 from sim.programs.linux.command import APP, Command, Installation, install
 from sim.programs.linux.fs import image
 from sim.programs.linux.fs.disk_fs import DiskFileSystem
-from sim.programs.linux.fs.generated import Link
 from sim.programs.linux.fs.host_fs import HostDirectory
 from sim.programs.linux.fs.layer_fs import LayeredFileSystem
+from sim.programs.linux.fs.output_folder import OUTPUT_FOLDER, OutputFolder
 from sim.programs.linux.fs.vfs import Directory, VNode
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.linux_machine import LinuxMachine
 from sim.programs.machine.file_system import FileSystem
-from sim.programs.promises.assertion_file import ASSERTION_FILE
 from sim.world.units import SECOND, format_ns
 from sim.world.world import ProgramSetting, Setting, World
 
@@ -27,7 +26,6 @@ if TYPE_CHECKING:
 MakeNode = Callable[[Command, Sequence[str]], "LinuxNode"]
 _SETUP_TIME_MAX = 600 * SECOND
 _SETUP_CLOCK_OFFSET = -24 * 3600 * SECOND  # what `setup` has made is a day old when a run begins
-_OUTPUT_FOLDER = ASSERTION_FILE + ".d"
 _TRUST_VARIABLES = ("SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS")
 
 
@@ -48,8 +46,8 @@ def equip(kernel: LinuxKernel, machine: LinuxMachine, command: Command, installa
         world.host_files[f"the image {command.container}"] = str(container.file)
     kernel.real_files.used = world.host_files
     if world.setting.programs.has_tests:  # for programs without an SDK, such as shell scripts
-        kernel.extra_files[_OUTPUT_FOLDER] = {"sdk.jsonl": Link(ASSERTION_FILE)}
-        variables["ANTITHESIS_OUTPUT_DIR"] = _OUTPUT_FOLDER
+        kernel.extra_files[OUTPUT_FOLDER] = OutputFolder(kernel)
+        variables["ANTITHESIS_OUTPUT_DIR"] = OUTPUT_FOLDER
     if stubs := world.setting.programs.https:
         from sim.programs.containers import certificates  # it needs a library
 

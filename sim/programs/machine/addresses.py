@@ -1,7 +1,8 @@
 """Assigns host names and IPv4 addresses to the simulated nodes, in the order in which the nodes were added.
 
-All nodes lie in 10.0.0.0/8. Of IPv6, a node has only `::1`. An address is text in its shortest form, and an IPv4
-address is dotted even on an IPv6 socket.
+All nodes lie in 10.0.0.0/8. The stub of an outside service is also reached at a public address, as behind a NAT. Of
+IPv6, a node has only `::1`. An address is text in its shortest form, and an IPv4 address is dotted even on an IPv6
+socket.
 """
 
 from collections.abc import Iterable, Mapping
@@ -15,6 +16,8 @@ LOOPBACK: Final = "127.0.0.1"
 IPV6_LOOPBACK: Final = "::1"
 IPV4_MAPPED: Final = "::ffff:"
 NAME_SERVER: Final = "10.255.255.53"
+DOCKER_NAME_SERVER: Final = "127.0.0.11"
+"""A container reaches the same server here too."""
 LOOKUP_ATTEMPTS: Final = 2
 LOOKUP_TIMEOUT_S: Final = 1
 """The options of resolv.conf(5). They are short, so that a lookup does not outlast a partition by long."""
@@ -36,9 +39,15 @@ class Host(Protocol):
 
 
 class Addresses:
-    """Maps node names to addresses and back. Each of `aliases` is a further name, with its system."""
+    """Maps node names to addresses and back.
 
-    def __init__(self, nodes: Mapping[str, Host], aliases: Iterable[tuple[str, str]] = ()) -> None:
+    Each of `aliases` is a further name, with its system. Those among `outside_names` resolve to public addresses,
+    because programs that guard against request forgery refuse private ones.
+    """
+
+    def __init__(
+        self, nodes: Mapping[str, Host], aliases: Iterable[tuple[str, str]] = (), outside_names: Iterable[str] = ()
+    ) -> None:
         self._address_by_name = {name: _address(index) for index, name in enumerate(nodes)}
         self._name_by_address = {address: name for name, address in self._address_by_name.items()}
         self.hosts: dict[str, list[str]] = {}
@@ -51,6 +60,10 @@ class Addresses:
             self.hosts[alias.lower()] = [
                 *dict.fromkeys((*self.hosts.get(alias.lower(), ()), *own.get(system.lower(), ())))
             ]
+        for name in dict.fromkeys(map(str.lower, outside_names)):
+            public = {"11" + address.removeprefix("10"): self._name_by_address[address] for address in self.hosts[name]}
+            self._name_by_address |= public
+            self.hosts[name] = list(public)
         self.hosts |= {hostname(name): [address] for name, address in self._address_by_name.items()}
 
     def address_of(self, name: str) -> str:

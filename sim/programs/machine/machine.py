@@ -7,11 +7,12 @@ import errno
 from collections.abc import Callable, Iterator
 from copy import deepcopy
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from sim.programs import cpu_affinity
 from sim.programs.health import Health
-from sim.programs.machine import name_server
+from sim.programs.machine import icmp, name_server
 from sim.programs.machine.addresses import (
     ANY_IPV6_ADDRESS,
     IPV6_LOOPBACK,
@@ -71,7 +72,9 @@ class Machine:
         """How often its programs have accepted a connection, or tried to connect or send to another host."""
         self.pid = 0
         """The id of the latest process."""
-        self.addresses = Addresses(self.world.nodes, self.world.setting.programs.aliases)
+        programs = self.world.setting.programs
+        self.addresses = Addresses(self.world.nodes, programs.aliases, chain(*programs.https.values()))
+        self.name_servers: tuple[Address, ...] = ((NAME_SERVER, name_server.PORT),)
         self.address = self.addresses.address_of(node.name)
         self._wire = Wire(node)
         self._send_packet = self._wire.send
@@ -198,7 +201,10 @@ class Machine:
         elif isinstance(message, Datagram):
             source_host, host = self._hosts_of(source, message)
             sender = (source_host, message.source_port)
-            if not self._deliver_datagram(from_payload(message.data), sender, host, message.port):
+            if message.port == icmp.PORT:
+                reply = to_payload(icmp.echo_reply(from_payload(message.data)))
+                self._send_between(source, Datagram(message.source_port, icmp.PORT, reply), host, source_host)
+            elif not self._deliver_datagram(from_payload(message.data), sender, host, message.port):
                 self._send_between(source, Unreachable(message.source_port, message.port), host, source_host)
         elif isinstance(message, Unreachable):
             closed_host, host = self._hosts_of(source, message)
@@ -546,15 +552,17 @@ class Machine:
         source_host, source_port = source
         to = self.addresses.node_at(host, self.node.name)
         self._report_contact(to)
-        if to is not None:
+        if destination in self.name_servers:
+            if self.can_resolve():
+                answer = partial(self._answer_lookup, data, source, destination)
+                self.world.at(self.world.now + name_server.REPLY_DELAY, answer)
+        elif to is not None:
             self._send_between(to, Datagram(port, source_port, to_payload(data)), source_host, host)
-        elif destination == (NAME_SERVER, name_server.PORT) and self.can_resolve():
-            self.world.at(self.world.now + name_server.REPLY_DELAY, partial(self._answer_lookup, data, source))
 
-    def _answer_lookup(self, query: bytes, asker: Address) -> None:
+    def _answer_lookup(self, query: bytes, asker: Address, server: Address) -> None:
         reply = name_server.answer(query, self.addresses if self.finds_names() else None, self.lookup_order)
         if reply is not None:
-            self._deliver_datagram(reply, (NAME_SERVER, name_server.PORT), *asker)
+            self._deliver_datagram(reply, server, *asker)
 
     # Output to the program and to the network.
 

@@ -16,7 +16,7 @@ from sim.programs.linux.fs.generated import generate
 from sim.programs.linux.fs.layer_fs import LayerDirectory, LayeredFileSystem, OnHost, Original
 from sim.programs.linux.fs.memory_fs import MemoryDirectory, MemoryFile
 from sim.programs.linux.fs.proc_fs import proc_tree, sys_tree
-from sim.programs.linux.fs.root_fs import attach, dev_trees, network_texts
+from sim.programs.linux.fs.root_fs import add_entry, attach, dev_trees, network_texts
 from sim.programs.linux.fs.vfs import ROOT, Attributes, Directory, Entry, VNode, walk
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class ContainerRoot:
         root.mounted["sys"] = generate(sys_tree(kernel), root, "sys")
         dev = self._mount_memory("/dev", 0o755)
         for path, tree in dev_trees(kernel).items():
-            dev.entries[os.path.basename(path)] = generate(tree, dev, os.path.basename(path))
+            add_entry(dev, os.path.basename(path), tree)
         self._mount_memory("/dev/shm")
         etc = self.directory("/etc")
         if (is_new or is_replaced) and isinstance(etc, LayerDirectory):  # in Docker too, these can be removed

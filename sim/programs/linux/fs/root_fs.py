@@ -57,7 +57,7 @@ def build_root(
     for path, tree in {**_etc(kernel), **dev_trees(kernel), "/var/run": Link("/run")}.items():
         directory = _make_directories(root, os.path.dirname(path))
         assert directory is not None
-        directory.entries[os.path.basename(path)] = generate(tree, directory, os.path.basename(path))
+        add_entry(directory, os.path.basename(path), tree)
     for mount in (*_software_of_host(kernel), *sorted(mounts)):
         folder, name = os.path.split(mount.path)
         directory = _make_directories(root, folder) if os.path.lexists(mount.real) else None
@@ -79,6 +79,12 @@ def build_root(
         attach(parent, name, mounted)
         kernel.mount_points[path] = "ext4" if path in volumes else "tmpfs"
     return root, data
+
+
+def add_entry(directory: MemoryDirectory, name: str, tree: Tree) -> None:
+    node = directory.entries[name] = generate(tree, directory, name)
+    if isinstance(node, Directory):
+        node.parent, node.name = directory, name
 
 
 def _software_of_host(kernel: "LinuxKernel") -> list[Mount]:

@@ -1,4 +1,4 @@
-"""The system calls on sockets. The families are in inet.py, unix.py and netlink.py."""
+"""The system calls on sockets. The families are in inet.py, ping.py, unix.py and netlink.py."""
 
 import os
 import socket
@@ -23,9 +23,11 @@ from sim.programs.abi.structure import INT, LONG, UINT
 from sim.programs.abi.time import Timespec
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.clocks import to_ns
+from sim.programs.linux.credentials import CAP_NET_RAW
 from sim.programs.linux.descriptors import IOV_MAX, Buffers, File, gather, one_buffer, read_iovec, scatter, total_size
 from sim.programs.linux.net.inet import TcpSocket, UdpSocket
 from sim.programs.linux.net.netlink import NetlinkSocket
+from sim.programs.linux.net.ping import ICMP_OF, PingSocket
 from sim.programs.linux.net.socket_base import Socket, SocketMessage, drop_files, unpack_whole
 from sim.programs.linux.net.unix import UnixSocket
 from sim.programs.linux.pipes import install_pair
@@ -57,6 +59,11 @@ def _create(thread: Thread, family: int, flags: int, protocol: int) -> Socket:
             return TcpSocket(kernel, family)
         if kind == SOCK_DGRAM and protocol in (0, socket.IPPROTO_UDP):
             return UdpSocket(kernel, family)
+        may_be_raw = kind == SOCK_RAW and bool(thread.credentials.effective & CAP_NET_RAW)
+        if protocol == ICMP_OF[family] and (may_be_raw or (kind == SOCK_DGRAM and kernel.is_container)):
+            return PingSocket(kernel, family, kind)  # Docker opens ping_group_range to all
+        if may_be_raw:
+            raise Unsupported("raw sockets other than those of ping", EPERM)
         is_known = kind in (SOCK_STREAM, SOCK_DGRAM)
         raise Errno(EPERM if kind == SOCK_RAW else EPROTONOSUPPORT if is_known else ESOCKTNOSUPPORT)
     if family == AF_NETLINK:
