@@ -5,7 +5,9 @@ import json
 import pytest
 
 from sim.cli import VERBS, _verb_parser, main
+from sim.commands import sweep
 from sim.commands.installation import examine_installation
+from sim.explore.sweeps.sweep import Progress
 from sim.programs.linux.x86_64 import tracee
 from tests.programs.linux.running import needs_linux
 
@@ -30,6 +32,7 @@ def test_the_doctor_tells_what_works_from_what_is_missing(capsys, monkeypatch, t
     assert main(["doctor", "--json", "--seeds", "1"]) == 0
     works = {part["name"]: part["ok"] for part in json.loads(capsys.readouterr().out)["installation"]}
     assert (works["ptrace"], works["images"]) == (True, False)
+    assert [works[name] for name in ("addresses", "memory", "seccomp")] == [True] * 3
     assert "postgres" in works
 
 
@@ -44,3 +47,30 @@ def test_the_doctor_says_what_to_do_where_ptrace_is_forbidden(monkeypatch, tmp_p
     (part,) = [part for part in examine_installation() if part.name == "ptrace"]
     assert not part.ok
     assert "--cap-add SYS_PTRACE" in part.detail
+
+
+def test_a_sweep_of_slow_seeds_says_after_the_first_how_long_it_takes(capsys, monkeypatch):
+    def slow(spec, executor, file, show):
+        for done in range(3):
+            show(Progress(done, total=100, failed=0, elapsed_s=seconds * max(done, 1), newly_run=done, workers=2))
+        return real(spec, executor, file)
+
+    real = sweep.sweep
+    monkeypatch.setattr(sweep, "sweep", slow)
+    for seconds, count in ((60, 1), (1, 0)):  # noqa: B007  # `slow` reads it
+        main(
+            [
+                "sweep",
+                "scenarios/raft/partition.yaml",
+                "--seeds",
+                "1",
+                "--no-save",
+                "--set",
+                "duration=1s",
+                "--set",
+                "settle=0s",
+                "--set",
+                "faults=[]",
+            ]
+        )
+        assert capsys.readouterr().err.count("the first seed took 60s, so the other 99 runs take about 49 min") == count

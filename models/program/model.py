@@ -126,6 +126,8 @@ class BindEntry(Parameters):
     """The ids of the user and the group. By default it belongs to whoever uses it."""
     mode: Annotated[int, Field(ge=0, le=0o7777)] | None = None
     """Its permissions, such as `0o400`."""
+    from_job: Annotated[str, Field(pattern=r"^([^:]+:/.*)?$")] = ""
+    """`SYSTEM:PATH`, in place of a source: a folder that a container's job has left. `depends_on` must name the job."""
 
 
 def _long_bind(value: object) -> object:

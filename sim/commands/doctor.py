@@ -20,6 +20,7 @@ from sim.explore.determinism.doctor import (
     compare_two_runs,
     find_difference,
     run_variant,
+    variants_for_programs,
 )
 from sim.explore.determinism.lint import LintWarning, lint_module
 from sim.model import find_model
@@ -53,7 +54,7 @@ def execute(arguments: argparse.Namespace) -> int:
         head = _columns("way", "Python", "hash seed", "start", f"fingerprints of seeds 1 to {arguments.seeds}")
         print(f"  {loaded.scenario.name} on {platform.platform()}\n       {head}", flush=True)
     at_once = common.report_model_crash(lambda: compare_two_runs(loaded, 1), reproduce_command(loaded, 1))
-    for variant in () if at_once else all_variants(arguments.python):
+    for variant in () if at_once else (*all_variants(arguments.python), *variants_for_programs(loaded.scenario)):
         results = [_run_or_report_crash(loaded, seed, variant) for seed in range(1, arguments.seeds + 1)]
         results_by_variant.append((variant, results))
         if not arguments.json:

@@ -77,12 +77,13 @@ def _for_compose(file: str, name: str | None, folder: Path, date: str) -> int:
     _write(folder, texts)
     scenario = folder / f"{name}.yaml"
     try:
-        notes = load(scenario).notes
+        loaded = load(scenario)
     except ScenarioErrors as error:
         raise UsageError(f"it cannot run yet:\n{error}") from None
-    for note in notes:
+    left_out = ", ".join(loaded.scenario.compose.without if loaded.scenario.compose else ())
+    for note in (*[f"left out: {left_out}; the scenario says why"] * bool(left_out), *loaded.notes):
         print(f"  note    {note}")
-    print(f"  Run it  sim sweep {shlex.quote(str(scenario))}")
+    print(f"  Run it  sim sweep {shlex.quote(str(scenario))} --for 10m")
     return status.PASS
 
 

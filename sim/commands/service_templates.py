@@ -95,7 +95,7 @@ checks:
   - never-prints: PANIC
 """
 
-_TEST = '''"""Run with `pytest`. For more seeds: `sim sweep NAME.yaml --seeds 100`."""
+_TEST = '''"""Run with `pytest`. For more seeds: `sim sweep NAME.yaml --for 5m`."""
 
 from pathlib import Path
 

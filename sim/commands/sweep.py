@@ -1,6 +1,7 @@
 """`sim sweep FILE`: run a scenario with many seeds and report the kinds and rates of failure."""
 
 import argparse
+import sys
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -20,12 +21,14 @@ from sim.explore.row import RunSummary
 from sim.explore.sweeps.seeds import SEED_LIMIT, NoSeeds, cross_product, parse_seeds, parse_vary_option
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.summary import SweepSummary, summarise, sweep_exit_status
-from sim.explore.sweeps.sweep import CannotRun, Sweep, sweep
+from sim.explore.sweeps.sweep import CannotRun, Progress, Sweep, sweep
 from sim.output import status
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.overrides import vary_combinations
+
+_SLOW_SEED_S, _LONG_SWEEP_S = 5, 120
 
 
 def options(parser: argparse.ArgumentParser) -> None:
@@ -83,16 +86,39 @@ def execute(arguments: argparse.Namespace) -> int:
 def _run(arguments: argparse.Namespace, spec: SweepSpec) -> Sweep:
     file = None if arguments.no_save else Path(arguments.save) / spec.loaded.scenario.name / "sweep.sqlite"
     progress = ProgressLine(quiet=arguments.json or arguments.quiet)
+    has_estimated = arguments.json or arguments.quiet
+
+    def show(state: Progress) -> None:
+        nonlocal has_estimated
+        if state.newly_run and not has_estimated:
+            has_estimated = True
+            if estimate := _estimate(state):
+                progress.clear()
+                print(estimate, file=sys.stderr, flush=True)
+        progress.show(progress_line(state))
+
     try:
-        return report_worker_errors(
-            lambda: sweep(spec, executor_of(arguments), file, lambda state: progress.show(progress_line(state)))
-        )
+        return report_worker_errors(lambda: sweep(spec, executor_of(arguments), file, show))
     except CannotRun as error:
         raise UsageError(str(error), status.CRASHED, with_program_name=False) from None
     except ScenarioErrors as error:
         raise UsageError(str(error), with_program_name=False) from None
     finally:
         progress.clear()
+
+
+def _estimate(first: Progress) -> str:
+    """After the first result of a sweep of slow seeds, say how long the rest takes at that pace."""
+    if first.total is None or first.elapsed_s < _SLOW_SEED_S:
+        return ""
+    rounds = -(-first.total // first.workers) - -(-first.done // first.workers)
+    if (left_s := rounds * first.elapsed_s / -(-first.newly_run // first.workers)) < _LONG_SWEEP_S:
+        return ""
+    left = f"{left_s / 60:.0f} min" if left_s < 7200 else f"{left_s / 3600:.1f} h"
+    return (
+        f"the first seed took {first.elapsed_s:.0f}s, so the other {first.total - first.done:,} runs take "
+        f"about {left}, or less where they share its start; `--for 10m` sets a time budget instead"
+    )
 
 
 def _annotate(result: Sweep, summary: SweepSummary, file: str) -> None:

@@ -16,7 +16,7 @@ from sim.model import System
 from sim.scenario.deployment import driver_name
 from sim.scenario.planned import PlannedFault
 from sim.scenario.roles import jobs_under_test
-from sim.scenario.schema import Scenario, TestsEntry
+from sim.scenario.schema import Scenario
 from sim.world.kernel import OutOfEvents
 from sim.world.quantities import show_exact_ns
 from sim.world.units import MS, SECOND, format_count, format_ns
@@ -55,6 +55,10 @@ class ProgramPhases:
         if self._scenario.count_from == "boot":
             return
         jobs = jobs_under_test(self._scenario)
+        if self._scenario.first_start == "once":
+            from sim.programs.linux.first_start.simulation import initialise
+
+            initialise(world, jobs, limit_ns, self._scenario.limits.events)
         for end in start_servers(world, limit_ns, jobs):
             run_until(end)
         world.origin = world.now
@@ -63,8 +67,11 @@ class ProgramPhases:
             if has_ended(late[0]):
                 raise NeverReady(f"the run never began, because {late[0].name} exited before it was ready")
             raise NeverReady(f"the run never began, because {late[0].name} was not ready{limit}")
-        if self._scenario.tests is not None:
-            self._prepare_tests(self._scenario.tests, run_until)
+        if (tests := self._scenario.tests) and self._scenario.seeds_per_boot > 1 and tests.awaits_setup:
+            from sim.programs.promises.composer import await_setup
+
+            for end in await_setup(world, limit_ns):  # seeds that share a boot share this wait too
+                run_until(end)
 
     def note_readiness(self) -> None:
         from sim.programs.startup import note_readiness
@@ -73,9 +80,14 @@ class ProgramPhases:
 
     # Test commands.
 
-    def _prepare_tests(self, tests: TestsEntry, run_until: Callable[[int], None]) -> None:
+    def prepare_tests(self, run_until: Callable[[int], None]) -> None:
+        """After `start`, run `first_` and move the origin behind it. With a shared boot, the seed still chooses."""
+        if (tests := self._scenario.tests) is None or self._scenario.count_from == "boot":
+            return
         from sim.programs.promises.composer import CannotTest, Composer, Options, Planned
 
+        if self._scenario.seeds_per_boot > 1 and self._scenario.boot_seed is not None:
+            self._world.reseed(self._seed)
         options = Options(
             folder=tests.folder, template=tests.template, singleton=tests.singleton, driver=driver_name(self._scenario),
             parallel=tests.parallel, every_ns=tests.every, may_fail_under_faults=tests.must_pass == "after-faults",
@@ -223,6 +235,7 @@ class ProgramPhases:
 
     def _boot(self) -> None:
         self.start(self._run_until)
+        self.prepare_tests(self._run_until)
         if self._scenario.boot_seed is not None:
             self._world.reseed(self._seed)
         self._world.boot()

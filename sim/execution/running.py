@@ -251,7 +251,7 @@ class Running:
         world, scenario = self.world, self.scenario
         with self._simulating():
             self._boot(after_instant)
-            self._begin()
+            self._begin(after_instant)
             self._run_until(world.origin + scenario.duration, after_instant)
         if world.now < world.origin + scenario.duration:
             return
@@ -268,9 +268,11 @@ class Running:
             self._has_booted = True
             self._programs.start(partial(self._run_until, after_instant=after_instant))
 
-    def _begin(self) -> None:
+    def _begin(self, after_instant: Callable[[], None] | None = None) -> None:
         if self._has_begun:
             return
+        if self._programs is not None:
+            self._programs.prepare_tests(partial(self._run_until, after_instant=after_instant))
         self._has_begun = True
         if self.scenario.boot_seed is not None:
             self.world.reseed(self.seed)

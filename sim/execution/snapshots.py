@@ -13,7 +13,7 @@ from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import zip_longest
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 from sim.execution.result import Run
 from sim.execution.running import Running, run
@@ -31,14 +31,25 @@ BOOTED: Final = -1
 """The time of a snapshot in which the servers are ready, and the scenario's times have not begun."""
 SNAPSHOTS_MAX, BYTES_MAX = 4, 1 << 30
 AUDIT_ONE_IN = 20
-PASSES_BEFORE = 16
-"""Where each failure is run twice, sharing a boot pays only if failures are rare."""
 _REFUSALS_MAX = 3
 _AFTER_BOOT = ("seed", "boot_seed", "about", "duration", "settle", "workload", "faults", "nemesis", "reseed", "vary")
 
 
 def snapshots_enabled() -> bool:
     return (sys.platform, platform.machine()) == ("linux", "x86_64") and os.environ.get("SEEDSTORM_SNAPSHOTS") != "0"
+
+
+class Kind(NamedTuple):
+    """A verdict, with the name, variant and identity of each check that has it."""
+
+    verdict: str
+    checks: frozenset[tuple[str, str, str]]
+
+
+def _kind_of(result: Run) -> Kind:
+    verdicts = (one for check in result.checks if check.status == result.verdict for one in (check, *check.further))
+    checks = ((verdict.check, verdict.variant, verdict.identity) for verdict in verdicts)
+    return Kind(result.verdict, frozenset(checks))
 
 
 class Course:
@@ -67,7 +78,7 @@ class Course:
         """Return the last time at which the two runs are the same. It is below BOOTED if they never are."""
         if self._boot != other._boot:
             return BOOTED - 1
-        if self._origin != other._origin:
+        if self._origin != other._origin or self.scenario.tests is not None:  # tests draw from all later faults
             return BOOTED
         pairs = zip_longest(self._changes, other._changes, fillvalue=(self.fault_phase_ns, None))
         return min([self.fault_phase_ns, *(min(own[0], their[0]) for own, their in pairs if own != their)]) - 1
@@ -91,14 +102,17 @@ class Snapshot:
             self.close()
             raise
 
-    def branch(self, course: Course, summarise: Callable[[Run], T]) -> tuple[T, str, str, float]:
-        """Call this in a copy. Returns the summary, the verdict, the fingerprint and the reported processor time."""
+    def branch(self, course: Course, summarise: Callable[[Run], T]) -> tuple[T, Kind | None, str, float]:
+        """Call this in a copy. Returns the summary, the kind of result, the fingerprint and the reported CPU time.
+
+        The kind is None if the result must not be used.
+        """
         before_s = cpu_time.reported_s()
         self._running.branch(course.loaded, course.seed)
         result = self._running.finish()
         may_have_hit_limit = self._running.world.kernel.sequence > course.scenario.limits.events  # it was counted anew
-        verdict = "unknown" if may_have_hit_limit else result.verdict
-        return summarise(result), verdict, result.fingerprint, cpu_time.reported_s() - before_s
+        kind = None if may_have_hit_limit else _kind_of(result)
+        return summarise(result), kind, result.fingerprint, cpu_time.reported_s() - before_s
 
     def close(self) -> None:
         with suppress(Exception):  # its programs die with the thread that has started them
@@ -112,7 +126,7 @@ class Snapshots:
         self._is_enabled = snapshots_enabled()
         self._kept: list[Snapshot] = []  # the last used comes last
         self._previous: Course | None = None
-        self._passes = 0  # in a row
+        self._confirmed: set[Kind] = set()  # the kinds that runs without a snapshot have had
         self.refusals: list[str] = []
         """Why snapshots have failed since one last worked."""
         self.restored = 0
@@ -127,25 +141,27 @@ class Snapshots:
         confirm: bool = True,
         limit: Callable[[], AbstractContextManager[None]] = nullcontext,
     ) -> T:
-        """Return `summarise(run(loaded, seed))`, which must be picklable. `confirm` repeats every failure of a copy.
+        """Return `summarise(run(loaded, seed))`, which must be picklable.
 
-        The copy and the repetition each get a `limit` of their own.
+        With `confirm`, a copy's failure is repeated, unless a run without a snapshot has already failed alike. The
+        copy and the repetition each get a `limit` of their own.
         """
         fingerprint = ""
         if self._is_enabled and len(self.refusals) < _REFUSALS_MAX and suits_snapshots(loaded.scenario):
             course = Course(loaded, seed, keep_trace)
-            is_worthwhile = not confirm or self._passes >= PASSES_BEFORE or bool(course.scenario.reseed)
             with limit():
-                answer = self._from_snapshot(course, summarise) if is_worthwhile else None
+                answer = self._from_snapshot(course, summarise)
             self._previous = course
             if answer is not None:
-                summary, verdict, fingerprint = answer
-                is_trusted = verdict == "pass" or (verdict == "fail" and not confirm)
+                summary, kind, fingerprint = answer
+                is_trusted = kind is not None and (
+                    kind in self._confirmed or kind.verdict == "pass" or (kind.verdict == "fail" and not confirm)
+                )
                 if is_trusted and (self.restored - 1) % AUDIT_ONE_IN:
                     return summary
         with limit():
             result = run(loaded, seed, keep_trace=keep_trace)
-        self._passes = self._passes + 1 if result.verdict == "pass" else 0
+        self._confirmed.add(_kind_of(result))
         return summarise(self._distrust(result) if fingerprint not in ("", result.fingerprint) else result)
 
     def _distrust(self, result: Run) -> Run:
@@ -153,14 +169,14 @@ class Snapshots:
         self._is_enabled = False
         note = "this run went otherwise from a snapshot, so its worker uses no more; see `sim doctor`"
         if self.restored > 1:
-            note += ". Earlier passes may be wrong: run them again with SEEDSTORM_SNAPSHOTS=0"
+            note += ". Earlier results may be wrong: run them again with SEEDSTORM_SNAPSHOTS=0"
         return replace(result, warnings=(*result.warnings, ("snapshots", note)))
 
-    def _from_snapshot(self, course: Course, summarise: Callable[[Run], T]) -> tuple[T, str, str] | None:
+    def _from_snapshot(self, course: Course, summarise: Callable[[Run], T]) -> tuple[T, Kind | None, str] | None:
         try:
             if (snapshot := self._best_for(course)) is None:
                 return None
-            summary, verdict, fingerprint, cpu_s = snapshot.world.in_copy(partial(snapshot.branch, course, summarise))
+            summary, kind, fingerprint, cpu_s = snapshot.world.in_copy(partial(snapshot.branch, course, summarise))
         except BaseException as error:
             self.close()  # a copy may have left half a message on a socket
             if not isinstance(error, Exception):
@@ -173,7 +189,7 @@ class Snapshots:
             self._kept.pop(0).close()
         self.restored += 1
         cpu_time.report(cpu_s)
-        return summary, verdict, fingerprint
+        return summary, kind, fingerprint
 
     def _best_for(self, course: Course) -> Snapshot | None:
         """Return the latest that fits. Take a much later one where the run branches off, or leaves the previous run."""
@@ -181,7 +197,8 @@ class Snapshots:
             return None
         fitting = (one for one in self._kept if one.at_ns <= course.agrees_until(one.course))
         best = max(fitting, key=lambda one: one.at_ns, default=None)
-        branches = [entry.at for entry in course.scenario.reseed if entry.at < course.fault_phase_ns]
+        reseeds = course.scenario.reseed if course.scenario.tests is None else ()
+        branches = [entry.at for entry in reseeds if entry.at < course.fault_phase_ns]
         at_ns = max(branches, default=course.agrees_until(self._previous))
         is_late = at_ns - (best.at_ns if best else 0) > course.scenario.duration // 5
         if is_late or (best is None and at_ns >= BOOTED and course.scenario.count_from == "ready"):

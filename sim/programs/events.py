@@ -48,6 +48,14 @@ class Executed(Event):
     sha256: str
 
 
+class Initialised(Event):
+    """A container begins with the disk that an earlier first start has left. The digest covers all of that disk."""
+
+    triggers_aim = False
+
+    digest: str
+
+
 class SystemCalls(Event):
     """The digest of all system calls of a node. It is recorded at the end of the run, for the fingerprint."""
 

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 
 from sim.scenario.aliases import original_path
+from sim.scenario.deployment import may_share_boot
 from sim.scenario.episodes import drawn_settings
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import CLEAR_CHOICES, LoadedScenario, load_text
@@ -41,9 +42,11 @@ def drawn_choices(scenario: Scenario, seed: int) -> Mapping[str, object]:
 def with_seed_choices(loaded: LoadedScenario, seed: int) -> LoadedScenario:
     """Return the scenario with this seed's choices applied. A value that conflicts with earlier ones is skipped."""
     loaded = _apply_choices(loaded, drawn_choices(loaded.scenario, seed))
-    nemesis = loaded.scenario.nemesis
-    is_auto = nemesis is not None and nemesis.auto
-    return _apply_choices(loaded, dict(drawn_settings(loaded.scenario, seed))) if is_auto else loaded
+    scenario = loaded.scenario
+    settings = dict(drawn_settings(scenario, seed)) if scenario.nemesis is not None and scenario.nemesis.auto else {}
+    if scenario.seeds_per_boot > 1 and may_share_boot(scenario):
+        settings["boot_seed"] = seed // scenario.seeds_per_boot
+    return _apply_choices(loaded, settings)
 
 
 def format_choices(overrides: tuple[str, ...]) -> tuple[str, ...]:

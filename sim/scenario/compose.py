@@ -1,15 +1,27 @@
 """Adds the services of a Compose file to a parsed scenario, each as a system."""
 
 import os
+import shlex
 from collections.abc import Sequence
 from contextlib import suppress
+from itertools import count
 from typing import Any
 
 import yaml
 
 from sim.model import UnknownModel, find_model
 from sim.output.suggestions import did_you_mean
-from sim.programs.containers.compose import Json, Project, Service, aliases_of, read_project, replicas_of, sources_of
+from sim.programs.containers.compose import (
+    Json,
+    Project,
+    Service,
+    add_one_off,
+    aliases_of,
+    is_awaited_job,
+    read_project,
+    replicas_of,
+    sources_of,
+)
 from sim.programs.host import Unavailable
 from sim.scenario.errors import Problem, ScenarioErrors
 from sim.scenario.folders import folders_near, local_or_bundled
@@ -44,6 +56,10 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
     if not isinstance(given, dict) or not all(map(_is_well_formed, given.values())):
         expected = "expected a mapping such as {web: {parameters: {environment: {DEBUG: 1}}}}"
         raise ScenarioErrors([problem(expected, "systems")])
+    try:
+        one_offs = _add_one_offs(project, entry)
+    except ValueError as error:
+        raise ScenarioErrors([problem(str(error), "compose", "run")]) from None
     named = [(name, "compose", "without") for name in entry.without]
     named += [(name, "systems", name) for name, own in given.items() if "model" not in own]
     problems = [
@@ -52,25 +68,45 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
         if name not in known
     ]
     counts = {name: given.get(name, {}).get("nodes", replicas_of(one)) for name, one in known.items()}
-    for name, count in counts.items():
-        if isinstance(count, int):  # the scenario's count decides whether a volume is shared
-            known[name].setdefault("deploy", {})["replicas"] = count
+    for name, replicas in counts.items():
+        if isinstance(replicas, int):  # the scenario's count decides whether a volume is shared
+            known[name].setdefault("deploy", {})["replicas"] = replicas
     present = [name for name in known if name not in entry.without and counts[name]]
     running = [name for name in present if not _replaces(given.get(name, {}))]
     folders = folders_near(str(local_or_bundled(path)))
-    services = {
-        name: Service(project, name, running, present, _own_parameters(given.get(name, {})), folders)
-        for name in running
-    }
-    problems += [_in_file(files, name, *one) for name, service in services.items() for one in sorted(service.problems)]
+    own = {name: _own_parameters(given.get(name, {})) for name in running}
+    jobs = [
+        name for name in running if own[name].get("job", name in one_offs or is_awaited_job(project, name, running))
+    ]
+    services = {name: Service(project, name, running, present, own[name], folders, jobs) for name in running}
+    for name, service in services.items():
+        problems += [_in_file(files, one_offs.get(name, name), *one) for one in sorted(service.problems)]
     if problems:
-        raise ScenarioErrors(problems)
+        raise ScenarioErrors([*dict.fromkeys(problems)])
+    for name, origin in one_offs.items():
+        if name in services:  # it must reach the same database as its service
+            variables = given.get(origin, {}).get("parameters", {}).get("environment", {})
+            services[name].parameters["environment"] |= variables
     data["systems"] = {name: _system(project, name, services.get(name), given.get(name, {})) for name in present}
     data["systems"] |= {name: own for name, own in given.items() if name not in present and "model" in own}
     for name in present:
         document.positions.setdefault(("systems", name), document.position(("compose",)))
     unused = "; ".join(f"{name}: {', '.join(sorted(one.unused))}" for name, one in services.items() if one.unused)
     return (*(f"Compose says: {line}" for line in project.warnings), *[f"without effect in {unused}"] * bool(unused))
+
+
+def _add_one_offs(project: Project, entry: ComposeEntry) -> dict[str, str]:
+    """Add the jobs of `compose.run` to the project, and return the service of each. Raise ValueError."""
+    known, added = project.model.get("services") or {}, dict[str, str]()
+    for line in entry.run:
+        origin, *command = shlex.split(line) or [""]
+        if origin not in known:
+            hint = did_you_mean(origin, tuple(known))
+            raise ValueError(f"expected a service and its command, without options, found {origin!r}{hint}")
+        name = next(name for number in count(1) if (name := f"{origin}-run" + f"-{number}" * (number > 1)) not in known)
+        add_one_off(project, name, [origin, *command], earlier=next(reversed(added), ""))
+        added[name] = origin
+    return added
 
 
 def _own_parameters(system: Json) -> Json:

@@ -63,8 +63,14 @@ def runs_programs(scenario: Scenario) -> bool:
 
 
 def suits_snapshots(scenario: Scenario) -> bool:
-    """Models may share state with their clients, and `tests` draw during the boot and from all later faults."""
-    return scenario.tests is None and all(find_model(entry.model).is_program for entry in scenario.systems.values())
+    """Models may share state with their clients."""
+    return all(find_model(entry.model).is_program for entry in scenario.systems.values())
+
+
+def may_share_boot(scenario: Scenario) -> bool:
+    """Return whether a seed may be given a `boot_seed`."""
+    is_kept = scenario.nemesis is not None and "boot_seed" in scenario.nemesis.keep
+    return scenario.count_from == "ready" and scenario.boot_seed is None and not is_kept and suits_snapshots(scenario)
 
 
 def scripts(scenario: Scenario) -> dict[str, list[Script]]:

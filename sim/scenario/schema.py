@@ -85,6 +85,11 @@ class ComposeEntry(Section):
     """The profiles to enable."""
     without: Names = ()
     """The services to leave out."""
+    run: Names = ()
+    """What follows `docker compose run` before `up`, as in `web alembic upgrade head`: one line, or a list of lines.
+
+    Each becomes a job, `web-run`, `web-run-2` and so on. They run in turn, and the service waits for them.
+    """
 
     @pydantic.model_validator(mode="before")
     @classmethod
@@ -463,6 +468,11 @@ class Scenario(Section):
 
     With `boot`, faults can hit a program during its first start.
     """
+    first_start: Literal["every-run", "once"] = "every-run"
+    """With `once` and `count_from: ready`, containers initialise their volumes and run their jobs before the run.
+
+    No seed affects that first start, and its disks are cached.
+    """
     date: Annotated[datetime.date, BeforeValidator(_as_date)] = datetime.date(2026, 1, 1)
     """The day at whose midnight, UTC, real programs boot."""
     compose: ComposeEntry | None = None
@@ -511,6 +521,8 @@ class Scenario(Section):
     """Whether to run to the end, or to stop when an invariant is violated."""
     boot_seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] | None = None
     """The seed until the scenario's times begin. Runs that share it can start from one snapshot."""
+    seeds_per_boot: Annotated[int, Field(strict=True, ge=1)] = 1
+    """So many consecutive seeds get one `boot_seed`, if all systems are real programs and `count_from` is `ready`."""
     reseed: tuple[Reseed, ...] = ()
     """Times from which the run goes on under another seed. The debugger writes them."""
 

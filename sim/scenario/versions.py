@@ -42,6 +42,12 @@ def _is_singleton(tests: Mapping[str, Any]) -> bool:
     return bool(tests.get("singleton"))
 
 
+def _has_containers(scenario: Mapping[str, Any]) -> bool:
+    systems = _mappings_at(scenario.get("systems"), ["*"])
+    given = (system["parameters"] for system in systems if isinstance(system.get("parameters"), dict))
+    return _has_compose(scenario) or any("container" in parameters for parameters in given)
+
+
 DEFAULTS: Final = (
     Default(2, "count_from", "boot", "ready", "Faults and clients begin when all real programs are ready."),
     Default(2, "systems.*.nodes", 3, 1, "A real program has one node. A model still has three.", _runs_a_program),
@@ -60,6 +66,8 @@ DEFAULTS: Final = (
     Default(3, "nemesis.fitted", False, True, "`auto` skips few faults.", _is_auto),
     Default(3, "tests.must_pass", "always", "after-faults", "A test suite may fail during a fault.", _is_singleton),
     Default(3, "recovery.back_off", False, True, "A recovery that cannot succeed costs little."),
+    Default(3, "first_start", "every-run", "once", "Containers initialise themselves once.", _has_containers),
+    Default(3, "seeds_per_boot", 1, 16, "With containers, a sweep starts most runs from a snapshot.", _has_containers),
 )  # fmt: skip
 
 

@@ -99,6 +99,14 @@ def all_variants(pythons: Sequence[str] = ()) -> list[ExecutionVariant]:
     return variants + [_new_process_variant(python, (python,)) for python in pythons]
 
 
+def variants_for_programs(scenario: Scenario) -> list[ExecutionVariant]:
+    """Return the further variants that concern only Linux programs."""
+    settings = [("addresses as in a container", "SEEDSTORM_PLACE_MEMORY", "1")] if _linux_systems(scenario) else []
+    if scenario.first_start == "once":
+        settings.append(("first start without the cache", "SEEDSTORM_FIRST_START_MB", "0"))
+    return [_new_process_variant(name, (sys.executable,), (variable, value)) for name, variable, value in settings]
+
+
 def _new_process_variant(name: str, python: tuple[str, ...], *environment: tuple[str, str]) -> ExecutionVariant:
     return ExecutionVariant(name, python_command=python, environment=environment, start_method="exec")
 

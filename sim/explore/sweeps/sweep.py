@@ -47,6 +47,7 @@ class Progress:
     """The most frequent (check, count) pairs. Each failed run counts towards the check that failed first."""
     reruns: int = 0
     """The further runs so far that find the kinds of fault that the failures need. They follow the last seed."""
+    workers: int = 1
 
 
 @dataclass(frozen=True, repr=False)
@@ -135,6 +136,7 @@ class SweepRunner:
         if self._results is not None:
             self._load_saved(self._results)
             self._results.save_scenario(self._key, spec.loaded)
+        self._campaign = new_campaign()  # the runs that find the needed faults use the seeds' snapshots too
         self._tasks = SweepTasks(spec, self._task(), frozenset(self._saved) if spec.resume else frozenset())
         self._warned_of_divergence = False
         self._needs: Mapping[RunSummary, Need] = {}
@@ -180,7 +182,7 @@ class SweepRunner:
             run_timeout_s=self._spec.run_timeout_s,
             collect_coverage=self._spec.collect_coverage,
             hash_input_order=False,
-            campaign=new_campaign(),
+            campaign=self._campaign,
         )
 
     def finish(self) -> Sweep:
@@ -273,6 +275,7 @@ class SweepRunner:
                 newly_run=ran,
                 failures_by_check=tuple(kinds.most_common(3)),
                 reruns=self._reruns,
+                workers=self._tasks.workers,
             )
         )
 

@@ -10,7 +10,9 @@ import shutil
 import subprocess
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
+from copy import deepcopy
 from functools import cache, lru_cache
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -43,6 +45,7 @@ _SAME = {"hostname": "hostname", "user": "user", "working_dir": "workdir", "init
 _SUPERVISORS = {"always": "always", "unless-stopped": "always", "any": "always", "on-failure": "on-failure"}
 _UNITS = {"ns": 1, "us": US, "µs": US, "ms": MS, "s": SECOND, "m": 60 * SECOND, "h": 3600 * SECOND}
 _STARTED, _HEALTHY, _COMPLETED = "service_started", "service_healthy", "service_completed_successfully"
+_NOT_FOR_ONE_OFFS = ("container_name", "deploy", "healthcheck", "links", "networks", "restart", "scale")
 _TIMEOUT_S = 120
 _DEFAULT_STEMS, _SUFFIXES = ("compose", "docker-compose"), (".yml", ".yaml")
 
@@ -148,11 +151,28 @@ def aliases_of(project: Project, name: str) -> list[str]:
     return [alias for alias in dict.fromkeys(names) if alias and alias != name]
 
 
+def is_awaited_job(project: Project, name: str, running: Collection[str]) -> bool:
+    needs = (project.model["services"][other].get("depends_on", {}).get(name, {}) for other in running)
+    return any(need.get("condition") == _COMPLETED for need in needs)
+
+
+def add_one_off(project: Project, name: str, words: Sequence[str], earlier: str) -> None:
+    """Add `docker compose run SERVICE COMMAND...` as a service, for whose completion SERVICE waits."""
+    services, (origin, *command) = project.model["services"], words
+    own = {key: value for key, value in deepcopy(services[origin]).items() if key not in _NOT_FOR_ONE_OFFS}
+    own.setdefault("image", f"{project.model['name']}-{origin}")
+    wait = {"condition": _COMPLETED, "required": True}
+    services[name] = own | {"x-origin": origin} | ({"command": command} if command else {})
+    if earlier:
+        services[name].setdefault("depends_on", {})[earlier] = wait
+    services[origin].setdefault("depends_on", {})[name] = wait
+
+
 class Service:
     """One service as `parameters`. `problems` and `unused` give a reason for each key that is refused or has no effect.
 
     `running` are the services that run from their images, and `present` also those that the scenario replaces. The
-    scenario's own parameters are `given`.
+    scenario's own parameters are `given`. `jobs` are the services that run once.
     """
 
     def __init__(
@@ -163,7 +183,9 @@ class Service:
         present: Collection[str],
         given: Mapping[str, object],
         folders: Sequence[str],
+        jobs: Collection[str],
     ) -> None:
+        self._jobs = jobs
         self._model = project.model
         self._name = name
         self._others = {other: project.model["services"][other] for other in running}
@@ -171,6 +193,8 @@ class Service:
         self._left |= {f"deploy.{key}": value for key, value in self._left.pop("deploy", {}).items() if value}
         self.parameters: Json = {}
         self.problems: list[tuple[str, str]] = []
+        self.own_refusals: dict[str, str] = {}
+        """By key, those of the problems that no image and no other service has caused."""
         self.unused: dict[str, str] = {}
         self.image = self._take_image(given.get("container"), folders)
         self._take_process()
@@ -185,7 +209,9 @@ class Service:
             else:
                 self._refuse(key, "this key is not simulated")
 
-    def _refuse(self, key: str, reason: str) -> None:
+    def _refuse(self, key: str, reason: str, *, is_own: bool = True) -> None:
+        if is_own:
+            self.own_refusals[key] = reason
         self.problems.append((key, f"{reason}; override it in `compose.files`, or use `compose.without`"))
 
     def _take_image(self, given: object, folders: Sequence[str]) -> Image | None:
@@ -199,7 +225,8 @@ class Service:
             return find_image(reference, folders, is_built_here=is_built and not given)
         except Unavailable as error:
             if not given:  # else the program's own validation reports it
-                advice = f"; run `docker compose build {self._name}`" * is_built
+                origin = self._others[self._name].get("x-origin", self._name)
+                advice = f"; run `docker compose build {origin}`" * is_built
                 self.problems.append(("build" if is_built else "image", f"{error}{advice}"))
             return None
 
@@ -237,7 +264,7 @@ class Service:
         if attempts or policy.keys() - {"condition"}:
             self.unused["the limits of restart"] = "`machines.restart` is the delay, and restarts have no end"
         probe = self._readiness(given, is_awaited=_HEALTHY in awaited)
-        if given.get("job", _COMPLETED in awaited):
+        if self._name in self._jobs:
             parameters["job"] = True
             return
         parameters["supervisor"] = _SUPERVISORS.get(policy.get("condition", "any"), "never")
@@ -275,7 +302,12 @@ class Service:
             kind, source, target = mount["type"], mount.get("source", ""), os.path.normpath(mount["target"])
             if problem := self._why_unmountable(kind, source, target):
                 if ("binds" if kind == "bind" else "volumes") not in given:
-                    self._refuse("volumes", problem)
+                    self._refuse("volumes", problem, is_own=kind != "volume" or not self._sharers(source))
+            elif kind == "volume" and (filler := self._filler(source)) and filler[0] != self._name:
+                path = os.path.join(filler[1]["target"], mount.get("volume", {}).get("subpath", ""))
+                bind = {"target": target, "from_job": f"{filler[0]}:{path}", "read_only": bool(mount.get("read_only"))}
+                lists["binds"].append(bind)
+                self.parameters["depends_on"] = [*dict.fromkeys((*self.parameters["depends_on"], filler[0]))]
             elif kind == "bind":
                 lists["binds"].append({"source": source, "target": target, "read_only": bool(mount.get("read_only"))})
             else:
@@ -287,23 +319,59 @@ class Service:
                 self.unused[f"the sharing of {target}"] = "no node sees what another writes there"
         self.parameters |= lists
 
-    def _sharers(self, source: str) -> list[str]:
-        """Return the services that mount `source`, if several containers do and one may write."""
-        mounts = [
+    def _mounts_of(self, source: str) -> list[tuple[str, Json]]:
+        return [
             (name, mount)
             for name, service in self._others.items()
             for mount in service.get("volumes", ())
             if source and mount.get("source") == source
         ]
+
+    def _sharers(self, source: str) -> list[str]:
+        """Return the services that mount `source`, if several containers do and one may write."""
+        mounts = self._mounts_of(source)
         names = sorted({name for name, _ in mounts})
         is_written = not all(mount.get("read_only") for _, mount in mounts)
         return names if is_written and sum(replicas_of(self._others[name]) for name in names) > 1 else []
 
+    def _filler(self, source: str) -> tuple[str, Json] | None:
+        """Return the job, with its mount, after which each other container can do with a copy of a shared volume.
+
+        A sole other container may write to it too. Of several jobs that write in turn, each takes over from the last.
+        """
+        mounts = self._mounts_of(source)
+        jobs = [(name, mount) for name, mount in mounts if name in self._jobs and not mount.get("read_only")]
+        jobs.sort(key=lambda job: len(self._awaited_by(job[0])))
+        names = [name for name, _ in jobs]
+        rest = [(name, mount) for name, mount in mounts if name not in names]
+        is_sole = sum(replicas_of(self._others[name]) for name, _ in rest) == 1
+        if (
+            not jobs
+            or any(
+                replicas_of(self._others[name]) > 1 or mount.get("volume", {}).get("subpath") for name, mount in jobs
+            )
+            or not all(first in self._awaited_by(second) for first, second in pairwise(names))
+            or not (is_sole or all(mount.get("read_only") for _, mount in rest))
+            or any(name in self._awaited_by(names[-1]) for name, _ in rest)
+        ):
+            return None
+        return jobs[max(names.index(self._name) - 1, 0) if self._name in names else -1]
+
+    def _awaited_by(self, name: str) -> list[str]:
+        """Return the services on which one depends, directly or not."""
+        found = [name]
+        for service in found:  # it grows
+            found += [other for other in self._others.get(service, {}).get("depends_on", ()) if other not in found]
+        return found[1:]
+
     def _why_unmountable(self, kind: str, source: str, target: str) -> str:
         if kind not in ("volume", "bind", "tmpfs"):
             return f"a mount of the type {kind} is not simulated"
-        if kind == "volume" and (names := self._sharers(source)):
-            return f"the containers of {' and '.join(names)} share the volume {source}, but each node has its own disk"
+        if kind == "volume" and (names := self._sharers(source)) and not self._filler(source):
+            return (
+                f"the containers of {' and '.join(names)} share the volume {source}, but each node has its own disk "
+                "(a job may fill a volume that the others mount with `:ro`)"
+            )
         own = [mount for mount in self._others[self._name]["volumes"] if mount.get("source") == source]
         parts = {mount.get("volume", {}).get("subpath") for mount in own}
         if kind == "volume" and source and len(parts - {None}) < len(own) > 1:

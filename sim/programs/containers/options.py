@@ -29,7 +29,10 @@ class Probe(NamedTuple):
 
 
 class Bind(NamedTuple):
-    """The first content of `target`: the host's file or folder `source`, or a `text`. The host is never changed."""
+    """The first content of `target`: the host's file or folder `source`, or a `text`. The host is never changed.
+
+    `from_job`, as `SYSTEM:PATH`, takes it from a folder that a job's container has left instead.
+    """
 
     target: str
     source: str = ""
@@ -37,6 +40,7 @@ class Bind(NamedTuple):
     read_only: bool = False
     owner: tuple[int, int] | None = None
     mode: int | None = None
+    from_job: str = ""
 
 
 @dataclass(frozen=True)

@@ -16,9 +16,11 @@ from sim.programs.linux.command import Command, Installation, find_source, image
 from sim.programs.linux.credentials import CONTAINER_CAPABILITIES, Credentials
 from sim.programs.linux.fs.container_fs import ENGINE, ContainerRoot
 from sim.programs.linux.fs.image import StoredFile
+from sim.programs.linux.fs.job_volumes import JobFolder
 from sim.programs.linux.fs.layer_fs import LayeredFileSystem
 from sim.programs.linux.fs.vfs import Directory, Regular, walk
 from sim.programs.linux.kernel import LinuxKernel
+from sim.programs.linux.linux_machine import LinuxMachine
 from sim.programs.linux.node import LinuxNode
 from sim.programs.linux.tasks import INIT
 from sim.programs.machine import name_server
@@ -51,6 +53,11 @@ class ContainerNode(LinuxNode):
         self.stop_signal = signal_number(command.stop_signal or config.stop_signal or "TERM")
         self._home = "/"
 
+    @property
+    def has_volumes(self) -> bool:
+        volumes = {*map(_absolute, self._container.config.volumes or ()), *self._command.volumes}
+        return bool(volumes.difference(self._command.tmpfs))
+
     def _install(self) -> Installation:
         return Installation({}, (), self._container.variables, self._folders[0], self._container)
 
@@ -70,10 +77,18 @@ class ContainerNode(LinuxNode):
             *(Bind(_absolute(os.path.join(workdir, name)), text=text) for name, text in texts),
         ]
         files = ContainerRoot(kernel, kernel.disk, is_new=is_new_disk, read_only=options.read_only)
-        files.mount([*map(_absolute, config.volumes or ()), *command.volumes], command.tmpfs, binds)
+        files.mount([*map(_absolute, config.volumes or ()), *command.volumes], command.tmpfs, binds, self._job_folder)
         kernel.root = files.root
         kernel.credentials, self._home = _log_in(files.root, options.user or config.user or "0")
         return files.directory(workdir)
+
+    def _job_folder(self, reference: str) -> JobFolder:
+        system, _, path = reference.partition(":")
+        job = next((node for node in self._node._world.nodes.values() if node.system == system), None)
+        machine = job and job.machine
+        if not (isinstance(machine, LinuxMachine) and machine.lower and machine.health.has_succeeded):
+            raise Unavailable(f"`from_job` names {system!r}; expected a job with a `container`, and in `depends_on`")
+        return JobFolder(machine.lower, machine.node.disk.volume, path)
 
     def _usual_environment(self) -> dict[str, str]:
         assert self._kernel is not None

@@ -550,7 +550,7 @@ class Machine:
         """A datagram to an address that nobody has is dropped."""
         host, port = destination
         source_host, source_port = source
-        to = self.addresses.node_at(host, self.node.name)
+        to = None if destination in self.name_servers else self.addresses.node_at(host, self.node.name)
         self._report_contact(to)
         if destination in self.name_servers:
             if self.can_resolve():

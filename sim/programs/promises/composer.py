@@ -76,6 +76,17 @@ class _Running:
     attempt: CommandAttempt
 
 
+def _has_completed_setup(world: "World") -> bool:
+    machines = (node.machine for node in world.nodes.values())
+    return any(isinstance(machine, Machine) and machine.health.has_completed_setup for machine in machines)
+
+
+def await_setup(world: "World", limit_ns: int) -> Iterator[int]:
+    """Yield times to run until, while no program has reported `setup_complete`."""
+    while not _has_completed_setup(world) and world.now < limit_ns:
+        yield world.now + POLL_INTERVAL
+
+
 class Composer:
     """Starts the commands of one run, and emits how they end."""
 
@@ -98,11 +109,10 @@ class Composer:
         """Yield times to run until, while `setup_complete` is awaited and `first_` runs. Raise CannotTest."""
         world = self._world
         self._commands = self._find_commands()
-        machines = [node.machine for node in world.nodes.values() if isinstance(node.machine, Machine)]
-        while self._options.awaits_setup and not any(machine.health.has_completed_setup for machine in machines):
-            if world.now >= limit_ns:
+        if self._options.awaits_setup:
+            yield from await_setup(world, limit_ns)
+            if not _has_completed_setup(world):
                 raise CannotTest("no program reported `setup_complete`; `tests: {wait_for: ready}` does without")
-            yield world.now + POLL_INTERVAL
         if firsts := self._of_kinds(FIRST):
             first = self._random.choice(firsts)
             yield from self._run_alone(first, world.now + limit_ns, "limits.start")

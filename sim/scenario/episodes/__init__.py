@@ -10,7 +10,7 @@ from typing import Final
 
 from sim.faults.kinds import NETWORK_FAULTS
 from sim.scenario import auto
-from sim.scenario.deployment import client_names, runs_programs, software_of, suits_snapshots
+from sim.scenario.deployment import client_names, may_share_boot, runs_programs, software_of
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.episodes.protocols import Elections
 from sim.scenario.episodes.services import Dense, LongOutage, Mixed
@@ -41,9 +41,9 @@ def _playbook(scenario: Scenario, seed: int, outages: list[Outage]) -> Playbook 
 def shares_boot(scenario: Scenario, seed: int) -> bool:
     """The first seeds do not: a short sweep uses no snapshots, and gains more from different boots."""
     nemesis = scenario.nemesis
-    if nemesis is None or not nemesis.episodes or "boot_seed" in nemesis.keep or seed < SEEDS_A_BOOT:
+    if nemesis is None or not nemesis.episodes or seed < SEEDS_A_BOOT:
         return False
-    return scenario.count_from == "ready" and scenario.boot_seed is None and suits_snapshots(scenario)
+    return scenario.tests is None and scenario.seeds_per_boot == 1 and may_share_boot(scenario)
 
 
 def drawn_settings(scenario: Scenario, seed: int) -> Iterator[tuple[str, object]]:

@@ -1,10 +1,12 @@
 import platform
 import shutil
 import sys
+from pathlib import Path
 
 import pytest
 
 from sim.programs.containers.pins import PINS
+from tests.programs.containers.building import require
 
 
 @pytest.fixture(autouse=True)
@@ -15,3 +17,10 @@ def own_images(tmp_path, monkeypatch):
     monkeypatch.setenv("SEEDSTORM_IMAGES", str(tmp_path / "images"))
     yield
     PINS.clear()
+
+
+@pytest.fixture
+def debian(monkeypatch):
+    images = Path(__file__).parents[3] / ".images"
+    require(images.is_dir(), "`make images`")
+    monkeypatch.setenv("SEEDSTORM_IMAGES", str(images))

@@ -8,6 +8,7 @@ import pytest
 from sim import load, run
 from sim.cli import main
 from sim.execution.identity import current_code_version
+from sim.explore.case import case_of
 from sim.explore.workers.worker import WorkerTask, run_task
 from sim.output import status
 from sim.programs.containers.compose import compose_command
@@ -33,12 +34,6 @@ def project(tmp_path, monkeypatch):
         return scenario(tmp_path, **{"compose": "compose.yaml", **top})
 
     return write
-
-
-@pytest.fixture
-def debian(monkeypatch):
-    require((ROOT / ".images").is_dir(), "`make images`")
-    monkeypatch.setenv("SEEDSTORM_IMAGES", str(ROOT / ".images"))
 
 
 def test_each_condition_of_depends_on_waits_for_its_own_sign(project):
@@ -197,13 +192,16 @@ def test_a_program_on_musl_runs(debian, tmp_path):
     assert lines(run(scenario(tmp_path, systems={"s": system}))) == ["1 greets 10.0.0.1"]
 
 
-STUB = """from urllib.request import urlopen
+STUB = """from ipaddress import ip_address
+from socket import gethostbyname
+from urllib.request import urlopen
 
 def app(environ, start_response):
     start_response("200 OK", [("Content-Length", "5")])
     return [b"paid\\n"]
 
 def call():
+    assert ip_address(gethostbyname("api.pay.test")).is_global and ip_address(gethostbyname("pay")).is_private
     print(urlopen("https://api.pay.test").read().decode().strip())
 """
 OWN_BUNDLE = "import requests; print(requests.get('https://api.pay.test').text.strip())"
@@ -282,3 +280,68 @@ def test_lookups_lead_to_every_replica(project, tmp_path, caller, top, count):
     )
     systems = {"caller": {"model": "program", "parameters": {"job": True, **caller}}}
     assert len(set(lines(run(project("  web: {image: app, scale: 2}", systems=systems, **top))))) == count
+
+
+FILLED = """
+  fill: {image: app, command: ["sleep 1; mkdir /out/d; echo made > /out/d/f; chown ann /out/d/f"], volumes: [site:/out]}
+  more:
+    image: app
+    command: ["cat /in/d/f > /in/g; ln -s g /in/link"]
+    volumes: [site:/in]
+    depends_on: {fill: {condition: service_completed_successfully}}
+  web:
+    image: app
+    command: ["stat -c %%U /www/d/f; cat /www/link; echo > /www/g; sleep 999"]
+    scale: %d
+    volumes: ["site:/www%s"]
+    depends_on: {more: {condition: service_completed_successfully}}
+volumes: {site: {}}"""
+
+
+@pytest.mark.parametrize("version", [2, 3])
+def test_jobs_fill_a_volume_that_others_read(project, version):
+    cut = [{"at": "1s", "for": "100ms", "crash": {"nodes": "web/n2"}}]
+    result = run(project(FILLED % (2, ":ro"), version=version, faults=cut))
+    *seen, complaint = lines(result, "web/n1")
+    assert (seen, complaint.rpartition(": ")[2]) == (["ann", "made"], "Read-only file system")
+    assert lines(result, "web/n2") == 2 * lines(result, "web/n1")
+
+
+def test_only_a_sole_reader_may_write_to_a_jobs_volume(project):
+    assert lines(run(project(FILLED % (1, "")))) == ["ann", "made"]
+    with pytest.raises(ScenarioErrors, match="a job may fill a volume that the others mount with `:ro`"):
+        project(FILLED % (2, ""))
+
+
+def test_compose_run_is_a_job_that_its_service_waits_for(project):
+    text = """
+  db: {image: app, command: ["sleep 1; : > /up; sleep 999"], healthcheck: {test: "[ -e /up ]", interval: 1s}}
+  web:
+    image: app
+    command: ["cat /v/*; sleep 999"]
+    restart: always
+    scale: 1
+    environment: {A: file}
+    volumes: [data:/v]
+    depends_on: {db: {condition: service_healthy}}
+volumes: {data: {}}"""
+    compose = {"files": "compose.yaml", "run": ["web 'sleep 1; echo $A $B > /v/1'", "web 'cat /v/1 > /v/2'"]}
+    result = run(project(text, compose=compose, systems={"web": {"parameters": {"environment": {"B": "own"}}}}))
+    assert (lines(result, "web/n1"), result.servers[-2:]) == (["file own"] * 2, ("web-run/n1", "web-run-2/n1"))
+    assert run(case_of(result.loaded, 1).load()).fingerprint == result.fingerprint
+    with pytest.raises(ScenarioErrors, match=r"compose.run: expected a service .* found 'wep'.*web"):
+        project(text, compose={**compose, "run": "wep migrate"})
+
+
+def test_a_new_scenario_leaves_out_test_runners_and_what_cannot_run(project, capsys):
+    project(
+        """
+  api: {image: app, ports: [8000:8000]}
+  e2e: {build: ., depends_on: [api], ports: [9323:9323]}
+  proxy: {image: missing, ports: [80:80], volumes: [/var/run/docker.sock:/var/run/docker.sock]}""",
+        compose={"files": "compose.yaml", "without": ["e2e", "proxy"]},
+    )
+    assert main(["new", "--compose", "compose.yaml"]) == 0
+    written = load("scenarios/shop.yaml").scenario
+    assert (written.compose.without, written.workload[0].system) == (("e2e", "proxy"), "api")
+    assert "sim sweep scenarios/shop.yaml --for 10m" in capsys.readouterr().out

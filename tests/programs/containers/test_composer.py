@@ -129,3 +129,11 @@ def test_shrinking_removes_commands(tmp_path):
     assert run(loaded.with_({"tests.commands": list(result.test_commands)})).fingerprint == result.fingerprint
     left = shrink(loaded, 1).case.data["tests"]["commands"]
     assert [one["run"] for one in left] == ["main/first_x", "main/serial_driver_spoil", "main/finally_x"]
+
+
+def test_the_output_folder_is_writable_and_starts_empty(tmp_path):
+    setup = """cd $ANTITHESIS_OUTPUT_DIR; echo own > own.jsonl
+        echo '{"antithesis_setup": {"status": "complete"}}' > new
+        [ -e sdk.jsonl ] || mv new sdk.jsonl; cd ../*.d; ls; sleep 999"""
+    result = run(with_commands(tmp_path, {"serial_driver_x": "sleep 0.2"}, setup, faults=[]))
+    assert (result.verdict, lines(result)[:2]) == ("pass", ["own.jsonl", "sdk.jsonl"])

@@ -1,6 +1,7 @@
 """Finding and unpacking images."""
 
 import gzip
+import json
 import shutil
 import socket
 import stat
@@ -210,3 +211,50 @@ def test_a_dask_worker_gets_the_image_by_its_digest_after_the_tag_has_moved(tmp_
     assert list((tmp_path / "worker").rglob("libc.so.6"))
     PINS.clear()
     assert lines(run(loaded)) == ["new"]
+
+
+def write_index(folder, images, saved=None):
+    """Write a layout whose index has one entry for each (annotations, architectures). Returns the entries' digests."""
+
+    def blob(value):
+        data = json.dumps(value).encode()
+        (folder / "blobs" / digest(data).replace(":", "/")).write_bytes(data)
+        return {"digest": digest(data)}
+
+    def manifest(label, architecture):
+        write_layout(folder, [layer({})], "last", architecture=architecture, User=f"{label} {architecture}")
+        entry = json.loads((folder / "index.json").read_text())["manifests"][-1]
+        return {"digest": entry["digest"], "platform": {"os": "linux", "architecture": architecture}}
+
+    absent = {"digest": digest(b"never pulled")}
+    entries = [
+        blob({"manifests": [*(manifest(number, one) for one in architectures), *[absent] * bool(saved)]})
+        | {
+            "annotations": dict(
+                zip(("org.opencontainers.image.ref.name", "io.containerd.image.name"), names, strict=False)
+            )
+        }
+        for number, (names, architectures) in enumerate(images)
+    ]
+    (folder / "index.json").write_text(json.dumps({"manifests": entries}))
+    if saved:
+        (folder / "manifest.json").write_text(json.dumps([{"Config": "arm", "Layers": [], "RepoTags": saved}]))
+    return [entry["digest"] for entry in entries]
+
+
+def test_a_saved_archive_gives_our_platform_and_an_image_by_its_digest(tmp_path):
+    images = [(("1", "docker.io/library/box:1"), ["arm64", "amd64"]), ((), ["amd64"])]
+    _, untagged = write_index(tmp_path / "images", images, saved=["box:1"])
+    assert [find_image(name, []).config.user for name in ("box:1", f"box:1@{untagged}")] == ["0 amd64", "1 amd64"]
+    with pytest.raises(Unavailable, match="it is not in"):
+        find_image(f"box:1@{digest(b'other')}", [])
+
+
+def test_a_tag_is_no_name_and_podmans_prefix_is_optional(tmp_path):
+    names = [("box", "cache:box"), ("latest", "box:latest"), ("1", "localhost/own:1"), ("2", "a:2"), ("2", "b:2")]
+    write_index(tmp_path / "images", [(pair, ["amd64"]) for pair in names])
+    found = [find_image(name, [str(tmp_path)]).config.user[0] for name in ("box", "own:1", "./images:1")]
+    assert found == ["1", "2", "2"]
+    for name, message in (("latest", "it is not in"), ("./images:2", "several images")):
+        with pytest.raises(Unavailable, match=message):
+            find_image(name, [str(tmp_path)])

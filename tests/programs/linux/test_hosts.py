@@ -22,7 +22,10 @@ ADDRESSES = r"""
 #define PRINT(expression) printf("%s %p\n", #expression, (void *)(expression))
 #define MAP(address, size, flags) mmap((void *)(address), size, PROT_READ | PROT_WRITE, MAP_ANONYMOUS | flags, -1, 0)
 static void *work(void *nothing) { return PRINT(&nothing), PRINT(malloc(1)), NULL; }
-static long deep(int depth) { volatile char frame[4096]; return depth ? deep(depth - 1) + frame[0] : (long)frame; }
+static long deep(int depth) {
+    volatile char frame[4096] = {};
+    return depth ? deep(depth - 1) + frame[0] : (long)frame;
+}
 int main(int count, char **words, char **environment) {
     pthread_t thread;
     char *first = MAP(0, 5000, MAP_PRIVATE), *second = MAP(0, 4096, MAP_PRIVATE), text[8192];

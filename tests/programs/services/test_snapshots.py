@@ -23,6 +23,7 @@ from sim.programs import freezing
 from sim.programs.python.channel import Channel
 from sim.world.units import MS, SECOND
 from tests.programs.containers.building import base, write_layout
+from tests.programs.containers.test_composer import with_commands
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers, system
 
@@ -75,8 +76,7 @@ MEMORY = """
 
 
 @pytest.fixture
-def snapshots(monkeypatch):
-    monkeypatch.setattr(module, "PASSES_BEFORE", 0)
+def snapshots():
     with closing(Snapshots()) as kept:
         yield kept
 
@@ -157,11 +157,25 @@ def test_a_wrong_copy_is_noticed_and_never_reported(snapshots, echo, monkeypatch
     assert snapshots.restored == 1
 
 
-def test_every_failure_is_run_again_in_this_process(snapshots, echo):
-    systems = {"s": system(command="sh -c 'sleep 2; echo PANIC; sleep 9'")}
-    runs = [echo(systems=systems, workload=[], **branch(seed)) for seed in range(1, 5)]
-    assert {snapshots.run(loaded, 1, lambda _: os.getpid()) for loaded in runs} == {os.getpid()}
-    assert snapshots.run(runs[0], 1, lambda _: os.getpid(), confirm=False) != os.getpid()
+def test_each_kind_of_failure_is_run_again_in_this_process_once(snapshots, echo):
+    def with_crash(at_ms):
+        return ticker(echo, faults=[{"at": f"{at_ms}ms", "for": "5ms", "crash": {"disk": "keep"}}])
+
+    passing, failing = ([with_crash(at_ms + n) for n in range(3)] for at_ms in (1400, 2000))
+    results = [snapshots.run(loaded, 1, lambda run: (run.verdict, os.getpid())) for loaded in (*passing, *failing)]
+    assert [verdict == "fail" for verdict, _ in results] == [False] * 3 + [True] * 3
+    assert [pid == os.getpid() for _, pid in results] == [True, True, False, True, False, False]
+
+
+def test_with_containers_the_second_seed_starts_from_a_snapshot_also_with_tests(snapshots, tmp_path, monkeypatch):
+    monkeypatch.setenv("SEEDSTORM_IMAGES", str(tmp_path / "images"))
+    monkeypatch.setattr("sim.programs.containers.references.PINS", {})
+    commands = {f"{folder}/{name}": "sleep 0.3" for folder in "ab" for name in ("first_x", "parallel_driver_x")}
+    loaded = with_commands(tmp_path, commands).with_(version=3, nemesis="auto", faults=[])
+    assert_same(snapshots, [(loaded, seed) for seed in range(1, 7)])
+    assert [one.at_ns for one in snapshots._kept] == [BOOTED]
+    assert snapshots._kept[0]._running.world.now > SECOND  # behind `setup_complete`
+    assert {sim.run(loaded, seed).test_commands[0]["run"] for seed in range(1, 7)} == {"a/first_x", "b/first_x"}
 
 
 def test_a_world_that_cannot_be_copied_runs_straight(snapshots, project, echo):
@@ -308,7 +322,7 @@ def test_a_sweep_on_dask_uses_them_and_frees_them(echo, monkeypatch):
     with distributed.LocalCluster(**options) as cluster, distributed.Client(cluster) as client:
         address = f"dask:{cluster.scheduler_address}"
         rows = sweep(spec, address, None, lambda _: counts.extend(client.run(restored_by_worker).values())).rows
-        assert (max(counts), *client.run(restored_by_worker).values()) == (6, 0)
+        assert (max(counts), *client.run(restored_by_worker).values()) == (21, 0)
     monkeypatch.setenv("SEEDSTORM_SNAPSHOTS", "0")
     assert [row.fingerprint for row in rows] == [row.fingerprint for row in sweep(spec, "serial").rows]
 

@@ -2,7 +2,7 @@
 
 import os
 import stat
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,6 +13,7 @@ from sim.programs.linux.calls import Errno
 from sim.programs.linux.command import CHANGED_BY_RUNS
 from sim.programs.linux.credentials import CONTAINER_CAPABILITIES, Credentials
 from sim.programs.linux.fs.generated import generate
+from sim.programs.linux.fs.job_volumes import JobFolder
 from sim.programs.linux.fs.layer_fs import LayerDirectory, LayeredFileSystem, OnHost, Original
 from sim.programs.linux.fs.memory_fs import MemoryDirectory, MemoryFile
 from sim.programs.linux.fs.proc_fs import proc_tree, sys_tree
@@ -52,13 +53,21 @@ class ContainerRoot:
         for name, text in network_texts(kernel).items():
             attach(etc, name, self._in_memory(text.encode(), Attributes(stat.S_IFREG | 0o644, owner=ROOT)))
 
-    def mount(self, volumes: Sequence[str], tmpfs: Sequence[str], binds: Sequence[Bind]) -> None:
+    def mount(
+        self,
+        volumes: Sequence[str],
+        tmpfs: Sequence[str],
+        binds: Sequence[Bind],
+        job_folder: Callable[[str], JobFolder],
+    ) -> None:
         """Mount outer paths first. A volume starts with what the image has there, also inside a bound folder."""
         bound: Mapping[str, Bind] = {bind.target: bind for bind in binds}
         only_volumes = sorted(set(volumes).difference(bound, tmpfs))
         in_image = {path: self.directory(path) for path in only_volumes if self._is_new}
         for path in sorted({*volumes, *tmpfs, *bound}, key=lambda path: (path.count("/"), path)):
-            if path in bound:
+            if path in bound and bound[path].from_job:
+                self._copy_from_job(bound[path], job_folder)
+            elif path in bound:
                 self._bind(bound[path])
             elif path in tmpfs:
                 self._mount_memory(path)
@@ -116,6 +125,16 @@ class ContainerRoot:
         file = MemoryFile(self._kernel, attributes)
         file.write(0, data)
         return file
+
+    def _copy_from_job(self, bind: Bind, job_folder: Callable[[str], JobFolder]) -> None:
+        directory, name, _, _ = self._place(bind.target)
+        if not isinstance(directory, LayerDirectory):
+            raise Unavailable(f"the shared volume {bind.target} lies in memory; expected another path")
+        if self._is_new:
+            folder = job_folder(bind.from_job)
+            directory.graft(name, top := folder.top())
+            folder.fill(top, self._layer.lower, directory.prefix + name)
+        self._mark(self.directory(bind.target), bind.target, read_only=bind.read_only)
 
     def _bind(self, bind: Bind) -> None:
         directory, name, node, _ = self._place(bind.target)

@@ -118,9 +118,7 @@ def cached(key: object, folder: str, make: Callable[[], tuple[Image, Iterable[st
 
     Scenarios in different folders share an image, unless it was made from files in the scenario's `folder`.
     """
-    file = (
-        cache_folder() / f"image-{hashlib.sha256(repr((key, _simulator_version())).encode()).hexdigest()[:24]}.tar.gz"
-    )
+    file = cache_folder() / f"image-{hashlib.sha256(repr((key, simulator_version())).encode()).hexdigest()[:24]}.tar.gz"
     with suppress(OSError, tarfile.TarError, zlib.error, EOFError, KeyError, ValueError):
         image, inputs = _load(file, file.stat().st_mtime_ns)
         if inputs == _versions(inputs, folder):
@@ -139,9 +137,15 @@ def cached(key: object, folder: str, make: Callable[[], tuple[Image, Iterable[st
 
 
 @cache
-def _simulator_version() -> str:
-    sources = sorted(Path(__file__).parents[2].rglob("*.py"))
+def simulator_version() -> str:
+    """Return a hash of all code that decides what a program leaves on its disk."""
+    engine = Path(__file__).parents[3]
+    sources = sorted(path for part in ("programs", "world") for path in (engine / part).rglob("*") if _is_source(path))
     return hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()
+
+
+def _is_source(path: Path) -> bool:
+    return path.suffix in (".py", ".c", ".lds")
 
 
 def _versions(paths: Iterable[str], folder: str) -> dict[str, object]:

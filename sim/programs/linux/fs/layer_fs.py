@@ -58,14 +58,14 @@ class InImage(Original):
         attributes = Attributes(file.mode, time, time, time, target, number, file.owner)
         super().__init__(attributes, image.real_path(file) if file.sha256 else "", file.sha256.hex(), file.links)
         self._image = image
-        self._path = path
+        self.path = path
 
     def names(self) -> Collection[str]:
-        return self._image.entries(self._path)
+        return self._image.entries(self.path)
 
     def child(self, name: str) -> Original | None:
-        file = self._image.entries(self._path).get(name)
-        return None if file is None else InImage(self._image, f"{self._path}/{name}", file)
+        file = self._image.entries(self.path).get(name)
+        return None if file is None else InImage(self._image, f"{self.path}/{name}", file)
 
 
 class OnHost(Original):
@@ -76,17 +76,18 @@ class OnHost(Original):
         target = readlink(real) if stat.S_ISLNK(mode) else ""
         mode = stat.S_IFMT(mode) | (0o755 if mode & 0o111 else 0o644)
         super().__init__(Attributes(mode, MODIFIED_NS, MODIFIED_NS, MODIFIED_NS, target), real)
-        self._hidden = hidden
+        self.source = real
+        self.hidden = hidden
 
     def names(self) -> Collection[str]:
         try:
-            return sorted(set(listdir(self.real)).difference(self._hidden))
+            return sorted(set(listdir(self.real)).difference(self.hidden))
         except PermissionError as error:
             raise Unsupported(f"reading the host's {self.real} without permission", error.errno or 0) from None
 
     def child(self, name: str) -> Original | None:
         try:
-            return None if name in self._hidden else OnHost(os.path.join(self.real, name))
+            return None if name in self.hidden else OnHost(os.path.join(self.real, name))
         except OSError:
             return None
 
@@ -95,9 +96,12 @@ class Lower:
     """The originals that a container has met. Like its disk, this outlives its processes."""
 
     def __init__(self, image: Image, attributes: dict[int, Attributes]) -> None:
-        self._attributes = attributes
+        self.image = image
+        self.attributes = attributes
+        self.host_paths: dict[str, Collection[str]] = {}
+        """The bound files and folders that were looked up, each with the names that are hidden in it."""
         self.originals: dict[int, Original] = {}  # by inode number, which a copy of the disk keeps
-        self._first_attributes: dict[int, Attributes] = {}  # of directories
+        self.first_attributes: dict[int, Attributes] = {}  # of directories
         self.root = self.adopt("/", InImage(image))
         self.mounts: set[str] = set()
         """The paths, without links, that are no part of the writable layer."""
@@ -113,7 +117,7 @@ class Lower:
 
         def forget_below(directory: Inode, prefix: str) -> None:
             original = self.originals[directory.number]
-            original.attributes = self._attributes[directory.number] = replace(self._first_attributes[directory.number])
+            original.attributes = self.attributes[directory.number] = replace(self.first_attributes[directory.number])
             seen = original.seen
             for name, inode in [entry for entry in seen.items() if not is_mounted(prefix + entry[0])]:
                 if inode is not None and any(path.startswith(f"{prefix}{name}/") for path in prefixes):
@@ -133,9 +137,11 @@ class Lower:
         """Return an inode that is not on the disk yet."""
         inode = Inode(number_of(path))
         self.originals[inode.number] = original
-        self._attributes[inode.number] = original.attributes
+        self.attributes[inode.number] = original.attributes
+        if isinstance(original, OnHost):
+            self.host_paths[original.source] = original.hidden
         if stat.S_ISDIR(original.attributes.mode):
-            self._first_attributes[inode.number] = replace(original.attributes)
+            self.first_attributes[inode.number] = replace(original.attributes)
         return inode
 
     def content(self, inode: Inode) -> bytes:

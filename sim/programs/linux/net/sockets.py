@@ -63,7 +63,7 @@ def _create(thread: Thread, family: int, flags: int, protocol: int) -> Socket:
         if protocol == ICMP_OF[family] and (may_be_raw or (kind == SOCK_DGRAM and kernel.is_container)):
             return PingSocket(kernel, family, kind)  # Docker opens ping_group_range to all
         if may_be_raw:
-            raise Unsupported("raw sockets other than those of ping", EPERM)
+            raise Unsupported("a raw socket other than that of ping", EPERM)
         is_known = kind in (SOCK_STREAM, SOCK_DGRAM)
         raise Errno(EPERM if kind == SOCK_RAW else EPROTONOSUPPORT if is_known else ESOCKTNOSUPPORT)
     if family == AF_NETLINK:
