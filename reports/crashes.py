@@ -1,12 +1,13 @@
 """Shows the result of `sim crash` as text, and as JUnit XML."""
 
 from collections.abc import Iterator, Sequence
+from typing import Any
 
 from rich.console import Console
 from rich.text import Text
 
 from reports.junit import Case, document
-from sim.explore.crashes.result import Call, CrashResult, Finding
+from sim.explore.crashes.result import Call, CrashResult, Finding, Findings
 from sim.world.units import format_count
 
 _FINDINGS_MAX = 8
@@ -80,9 +81,12 @@ def show_crashes(out: Console, result: CrashResult, repeats: Sequence[str], page
             out.print(f"   {'the disk':<10} {repeats[number - 1]}")
     out.print()
     hidden = f"; -v shows the last {len(result.findings) - len(shown)}" if len(shown) < len(result.findings) else ""
+    show_verdict(out, result, headline(result) + hidden, page)
+
+
+def show_verdict(out: Console, result: Findings[Any], summary: str, page: str) -> None:
     unfinished = " (interrupted)" if result.interrupted and result.findings else ""
-    verdict = Text(result.verdict.upper(), _STYLES[result.verdict])
-    out.print(verdict, f" {headline(result)}{hidden}{unfinished}{page and '  ' + page}")
+    out.print(Text(result.verdict.upper(), _STYLES[result.verdict]), f" {summary}{unfinished}{page and '  ' + page}")
 
 
 def junit_of_crashes(result: CrashResult, wall_s: float) -> bytes:

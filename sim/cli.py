@@ -37,12 +37,12 @@ _VERBS_BY_TASK = {
     },
     "find failures": {
         "run": "run a scenario with one seed and evaluate its checks",
+        "crash": "try a fault after every step of a scenario, or after every file call of a command",
         "sweep": "run a scenario with many seeds and summarise the failures",
         "search": "search for failures, guided by the results of earlier runs",
         "mutants": "measure which checks find a model's deliberate bugs, and in how many seeds",
     },
     "test without a scenario": {
-        "crash": "crash a command behind each of its file calls, and check every disk that this can leave",
         "check": "check recorded histories for linearizability or isolation, and explain violations",
         "maelstrom": "test a node that speaks Maelstrom's protocol, with Maelstrom's options",
     },

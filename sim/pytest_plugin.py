@@ -17,7 +17,7 @@ import pytest
 if TYPE_CHECKING:
     from _pytest._code.code import ExceptionInfo, TerminalRepr
 
-    from sim.explore.crashes.result import CrashResult
+    from sim.explore.crashes.result import Findings
     from sim.explore.row import RunSummary
 
 SCENARIO_FOLDER = "scenarios"
@@ -211,7 +211,7 @@ class SimRuns:
         )
 
 
-_RUNS_KEY = pytest.StashKey[list["SimRuns | CrashResult"]]()
+_RUNS_KEY = pytest.StashKey[list["SimRuns | Findings[Any]"]]()
 """The results that a test got from the fixtures."""
 
 
@@ -252,17 +252,33 @@ def sim_run(request: pytest.FixtureRequest) -> Callable[..., SimRuns]:
 
 
 @pytest.fixture
-def sim_crash(request: pytest.FixtureRequest) -> Callable[..., "CrashResult"]:
+def sim_crash(request: pytest.FixtureRequest) -> Callable[..., Any]:
     """Provide a function that does what `sim crash` does.
 
     Example: ``assert sim_crash("./db load", check="./db verify").ok``. The keywords are the fields of `CrashTest`.
+
+    For a scenario, ``assert sim_crash(scenario="scenarios/shop.yaml").ok``. The keywords are then `overrides` and the
+    fields of `StepTest`.
     """
 
-    def run(workload: str, **options: Any) -> "CrashResult":
-        from sim.explore.crashes.campaign import crash_test
-        from sim.explore.crashes.commands import CrashTest
+    def run(workload: str | None = None, *, scenario: str | Path | None = None, **options: Any) -> Any:
+        result: Findings[Any]
+        if workload is not None and scenario is None:
+            from sim.explore.crashes.campaign import crash_test
+            from sim.explore.crashes.commands import CrashTest
 
-        result = crash_test(CrashTest(workload, **options))
+            result = crash_test(CrashTest(workload, **options))
+        elif workload is None and scenario is not None:
+            from sim.explore.steps.campaign import step_test
+            from sim.explore.steps.result import StepTest
+            from sim.scenario.loader import load
+
+            from_root = request.config.rootpath / scenario
+            path = from_root if from_root.exists() and not Path(scenario).exists() else scenario
+            loaded = load(path, tuple(options.pop("overrides", ())))
+            result = step_test(loaded, StepTest(**options))
+        else:
+            raise TypeError("sim_crash: expected either a workload command or `scenario=`")
         request.node.stash.setdefault(_RUNS_KEY, []).append(result)
         return result
 

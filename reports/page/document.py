@@ -33,7 +33,7 @@ class LabelledValue:
 def render_page(kind: str, data: object, **texts: object) -> str:
     """Render a page. The script gets `data` and the template gets `texts`.
 
-    `kind` is `run`, `sweep`, `mutants`, `crashes` or `unguarded`, which shows the results of mutation testing.
+    `kind` is `run`, `sweep`, `mutants`, `crashes`, `steps` or `unguarded`, which shows the results of mutation testing.
     """
     style, script = _bundle("style", "css", kind), _bundle("script", "js", kind)
     allowed = f"script-src '{_hash(script)}'; style-src '{_hash(style)}'; img-src data:"
@@ -57,6 +57,7 @@ _FILES_BY_PAGE: dict[tuple[str, str], tuple[str, ...]] = {
     ("style", "mutants"): _TABLE_STYLES,
     ("style", "unguarded"): (*_TABLE_STYLES, "source"),
     ("style", "crashes"): ("base", "views", "crashes"),
+    ("style", "steps"): ("base", "views", "crashes"),
     ("script", "run"): (
         "start", "dom", "data", "paint", "axis", "faults", "layers", "history", "spacetime", "states", "measures",
         "fields", "log", "inspector", "keys", "run",
@@ -64,6 +65,7 @@ _FILES_BY_PAGE: dict[tuple[str, str], tuple[str, ...]] = {
     ("script", "sweep"): ("start", "dom", "charts", "sweep"),
     ("script", "mutants"): ("start", "dom", "charts", "mutants"),
     ("script", "crashes"): (),
+    ("script", "steps"): (),
     ("script", "unguarded"): ("start", "unguarded"),
 }  # fmt: skip
 """The files that each page is made of, in order."""

@@ -459,6 +459,48 @@ class Crash(TypedDict):
     notes: list[str]
 
 
+class StepFinding(TypedDict):
+    """One cause. `faults` are the entries of the first run that has shown it, and `runs` counts all such runs."""
+
+    check: str
+    sentence: str
+    detail: str
+    because: list[str]
+    faults: list[dict[str, Any]]
+    runs: int
+    known: str  # the reason, if the scenario lists it
+    artefact: str | None  # the saved scenario
+
+
+class TriedStep(TypedDict):
+    """A distinct step. `planned`, `tried` and `failed` count runs, and `findings` are numbered from 1."""
+
+    operation: str
+    kind: str
+    node: str
+    peer: str
+    name: str
+    planned: int
+    tried: int
+    failed: int
+    findings: list[int]
+
+
+class CrashScenario(TypedDict):
+    """`sim crash SCENARIO`. `runs` has the planned, tried and missed runs of each fault."""
+
+    verdict: str
+    scenario: str
+    seed: int
+    interrupted: bool
+    findings: list[StepFinding]
+    steps: list[TriedStep]
+    runs: dict[str, dict[str, int]]
+    untried: list[str]
+    undecided: list[str]
+    notes: list[str]
+
+
 class Validate(TypedDict):
     """`sim validate`."""
 
@@ -497,7 +539,7 @@ class Listing(TypedDict, total=False):
 OUTPUTS: dict[str, type] = {
     "run": Run, "sweep": Sweep, "replay": Replay, "shrink": Shrink, "explain": Explain, "check": Check,
     "mutants": Mutants, "unguarded": Unguarded, "validate": Validate, "search": Search, "list": Listing,
-    "debug": Debug, "crash": Crash,
+    "debug": Debug, "crash": Crash, "crash-scenario": CrashScenario,
 }  # fmt: skip
 """The type of each command's output, which also has the keys of `Head`."""
 

@@ -8,6 +8,7 @@ from sim.checks.verdict import Verdict, nothing_judged
 from sim.deprecation import with_old_names
 from sim.execution.deploy import Deployment
 from sim.scenario.check_context import create_check
+from sim.scenario.deployment import REQUEST_CHECKS, recorded_workload
 from sim.scenario.schema import Scenario
 from sim.world.message import Emitted, Event
 from sim.world.operations import OperationObserver, OperationRow
@@ -144,7 +145,15 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
                 checks.append(BoundCheck(check, nodes, from_model=True, system=qualifier, aliases=aliases))
             elif not any(bound.from_model and bound.name == check.name for bound in checks):
                 checks.append(BoundCheck(check, all_nodes, from_model=True, aliases=aliases))
-    return [*checks, *_of_tests(scenario, all_nodes)]
+    return [*checks, *_of_tests(scenario, all_nodes), *_of_requests(scenario, all_nodes)]
+
+
+def _of_requests(scenario: Scenario, nodes: frozenset[str]) -> list[BoundCheck]:
+    if recorded_workload(scenario) is None:
+        return []
+    from sim.recorded.client import RequestCheck  # a run of models does not load it
+
+    return [BoundCheck(RequestCheck(name), nodes, from_model=True) for name in REQUEST_CHECKS]
 
 
 def _of_tests(scenario: Scenario, nodes: frozenset[str]) -> list[BoundCheck]:

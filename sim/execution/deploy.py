@@ -7,7 +7,7 @@ from functools import partial
 
 from sim.faults.selectors import Roster, resolve
 from sim.model import Model, System, find_model
-from sim.scenario.deployment import driver_name, scripts, server_names, servers_for_faults
+from sim.scenario.deployment import driver_name, recorded_workload, scripts, server_names, servers_for_faults
 from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.schema import NetworkEntry, Scenario
 from sim.world.actor import Actor
@@ -57,6 +57,10 @@ def deploy(
             put_test_driver(
                 system, driver_name(scenario), tests.singleton, tests.environment, like_its_servers=bool(tests.system)
             )
+        if own and recorded_workload(scenario) is not None:
+            from sim.recorded.replay import put_replay  # a run of models does not load it
+
+            put_replay(system, scenario)
         deployments.append(Deployment(model, system))
     return deployments
 

@@ -31,7 +31,7 @@ from sim.execution.refusals import Refusals
 from sim.execution.result import Counts, FiredFault, Run, SkippedFault, meets_expectation, worst_status
 from sim.execution.storms import StormWatch
 from sim.scenario.choices import format_choices, with_seed_choices
-from sim.scenario.deployment import driver_name
+from sim.scenario.deployment import driver_name, recorded_workload
 from sim.scenario.fault_injector import FaultInjector, Fired
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
@@ -120,6 +120,8 @@ class Running:
         self._work_watch = self._watch_work() if has_programs else None
         self._verify_start_ns: int | None = None
         self._has_booted = self._has_begun = False
+        self.limit_message = ""
+        """After `finish`, the limit that has ended the run, if one has."""
         self._fingerprint, self._sealed_at = "", -1
         self._refusals = Refusals(self.world, scenario.accept_refusals)
         self._plan_run()
@@ -184,7 +186,7 @@ class Running:
         world.setting = replace(world.setting, reseeds=tuple((entry.at, entry.seed) for entry in scenario.reseed))
         if (trunk_ns := self._injector.trunk_ns) is not None:
             self._plan = draw_plan(scenario, seed, len(without_spared(self._roster, scenario).servers))
-            self._injector.branch(self._plan)
+            self._injector.branch(self._plan, self._settle_start_ns)
             world.plan_reseeds(entry for entry in world.setting.reseeds if entry[0] >= trunk_ns)
             return
         self._deployments = self._deploy()
@@ -260,6 +262,10 @@ class Running:
         if scenario.recovery.wait == "before-verify":
             self._recover()
         self._verify_start_ns = world.now
+        if recorded_workload(scenario) is not None:
+            from sim.execution.baselines import give_baseline  # most scenarios have no need of it
+
+            give_baseline(world, self._loaded, self.seed, partial(Running, keep_trace=False, checks_enabled=False))
         with self._simulating():
             world.run_epilogues(scenario.limits.events)
 
@@ -346,6 +352,7 @@ class Running:
 
     def _conclude(self, limit_message: str) -> Run:
         scenario, world, injector = self.scenario, self.world, self._injector
+        self.limit_message = limit_message
         self._seal()
         self.at_end()
         if self._programs is not None:

@@ -59,12 +59,13 @@ class Course:
         self.loaded, self.seed, self.keep_trace = loaded, seed, keep_trace
         scenario = with_seed_choices(loaded, seed).scenario
         self.scenario = scenario = with_parameters(scenario, drawn_parameters(scenario, seed))
-        faults = draw_plan(scenario, seed, sum(entry.nodes for entry in scenario.systems.values())).faults
+        plan = draw_plan(scenario, seed, sum(entry.nodes for entry in scenario.systems.values()))
+        faults = plan.faults
         self.fault_phase_ns = scenario.duration - scenario.settle
         self._boot = (
             scenario.model_copy(update=dict.fromkeys(_AFTER_BOOT)), repr(scenario.systems), client_names(scenario),
             seed if scenario.boot_seed is None else scenario.boot_seed,
-            loaded.path, os.getcwd(), threading.current_thread(), keep_trace,
+            loaded.path, os.getcwd(), threading.current_thread(), keep_trace, plan.awaits_steps,
         )  # fmt: skip
         self._origin = (
             seed, scenario.boot_seed, scenario.duration, scenario.settle, repr(scenario.workload),

@@ -1,12 +1,13 @@
 """Events that trigger or end a fault. A scenario writes `BecameLeader`, or `{event: BecameLeader, node: n2}`.
 
 `{output: TEXT}` awaits a line of a real program that contains the text, and `{call: fsync, file: GLOB, nth: 3}` one of
-its file calls. `node` is a selector: a list of node names, globs or roles such as `leader`.
+its file calls. `{request: COMMIT}` awaits a request that a real program sends, and `{reply: COMMIT}` the reply to one.
+`node` is a selector: a list of node names, globs or roles such as `leader`.
 """
 
 from collections.abc import Callable, Mapping
 from fnmatch import fnmatchcase
-from typing import Annotated, Self, get_args
+from typing import TYPE_CHECKING, Annotated, Self, TypeVar, get_args
 
 from pydantic import PlainSerializer, PlainValidator, WithJsonSchema
 
@@ -15,12 +16,17 @@ from sim.output.suggestions import did_you_mean
 from sim.world.disk.calls import CallName, FileCall
 from sim.world.message import Emitted, Event
 from sim.world.own_names import package_of
+from sim.world.quantities import DURATION, show_exact_ns
 from sim.world.streams import Stream
 from sim.world.world import World
 
+if TYPE_CHECKING:
+    from sim.steps.watcher import Step
+
 _RANDOM_SELECTORS = ("minority", "majority", "others")
 _CALLS = (*get_args(CallName), "any")
-_CALL_KEYS = ("call", "file", "nth", "node")
+_CALL_KEYS = ("call", "file", "nth", "node", "from")
+_STEP_KEYS = ("to", "nth", "node", "from")
 
 
 class Awaited(str):
@@ -43,11 +49,39 @@ class AwaitedOutput(Awaited):
     """A part of a line of output, in place of an event's name."""
 
 
-class AwaitedCall(Awaited):
-    """The name of a file call, in place of an event's name. Every `nth` call on a file that matches `file` counts."""
+class AwaitedCount(Awaited):
+    """Something that triggers a fault every `nth` time. The count begins `from_ns` after the origin."""
+
+    nth = 1
+    from_ns = 0
+
+    @property
+    def why_missed(self) -> str:
+        raise NotImplementedError
+
+
+CountT = TypeVar("CountT", bound=AwaitedCount)
+
+
+class AwaitedStep(AwaitedCount):
+    """The beginning of a request's name. `kind` says whether the request or its reply counts, and `to` receives it."""
+
+    kind = "request"
+    to: tuple[str, ...] = ()
+
+    def matches(self, step: "Step") -> bool:
+        return step.kind == self.kind and step.name.startswith(self)
+
+    @property
+    def why_missed(self) -> str:
+        which = f"{'request' if self.kind == 'request' else 'reply to'} {str(self)!r}{self.node_suffix}"
+        return f"no {which} was sent" if self.nth == 1 else f"the {which} was sent fewer than {self.nth} times"
+
+
+class AwaitedCall(AwaitedCount):
+    """The name of a file call, in place of an event's name. Only the calls on a file that matches `file` count."""
 
     file = "*"
-    nth = 1
 
     def matches(self, call: FileCall) -> bool:
         """A rename matches by its old name or by its new one."""
@@ -62,7 +96,7 @@ class AwaitedCall(Awaited):
 
 
 def parse_awaited(value: object) -> Awaited:
-    """Parse an event name, {event, node}, {output, node} or {call, file, nth, node}. Raise ValueError otherwise."""
+    """Parse an event name, or a mapping with `event`, `output`, `call`, `request` or `reply`. Raise ValueError."""
     if isinstance(value, Awaited):
         return value
     if isinstance(value, str) and value:
@@ -76,6 +110,8 @@ def parse_awaited(value: object) -> Awaited:
         return AwaitedOutput(text, _fixed_nodes(value["node"]) if "node" in value else ())
     if isinstance(value, Mapping) and "call" in value:
         return _parse_call(value)
+    if isinstance(value, Mapping) and ("request" in value or "reply" in value):
+        return _parse_step(value, "request" if "request" in value else "reply")
     raise ValueError(f"expected an event such as BecameLeader, or {{event: BecameLeader, node: n2}}, found {value!r}")
 
 
@@ -83,16 +119,37 @@ def _parse_call(value: Mapping[str, object]) -> AwaitedCall:
     for key in value:
         if key not in _CALL_KEYS:
             raise ValueError(f"no key named {key!r} goes with 'call'{did_you_mean(str(key), _CALL_KEYS)}")
-    name, file, nth = value["call"], value.get("file", "*"), value.get("nth", 1)
+    name, file = value["call"], value.get("file", "*")
     if name not in _CALLS:
         raise ValueError(f"call: no file call named {name!r}{did_you_mean(str(name), _CALLS)}")
     if not isinstance(file, str) or not file:
         raise ValueError(f"file: expected a glob such as '*.wal', in quotes, found {file!r}")
-    if type(nth) is not int or nth < 1:
-        raise ValueError(f"nth: expected a whole number from 1 on, found {nth!r}")
-    awaited = AwaitedCall(str(name), _fixed_nodes(value["node"]) if "node" in value else ())
+    awaited = _parse_count(AwaitedCall, str(name), value)
     awaited.file = file
+    return awaited
+
+
+def _parse_step(value: Mapping[str, object], kind: str) -> AwaitedStep:
+    for key in value:
+        if key not in (kind, *_STEP_KEYS):
+            raise ValueError(f"no key named {key!r} goes with {kind!r}{did_you_mean(str(key), _STEP_KEYS)}")
+    if not isinstance(name := value[kind], str) or not name:
+        raise ValueError(f"{kind}: expected the beginning of a request, such as COMMIT or 'POST /pay', found {name!r}")
+    awaited = _parse_count(AwaitedStep, name, value)
+    awaited.kind = kind
+    awaited.to = _fixed_nodes(value["to"]) if "to" in value else ()
+    return awaited
+
+
+def _parse_count(kind: type[CountT], name: str, value: Mapping[str, object]) -> CountT:
+    if type(nth := value.get("nth", 1)) is not int or nth < 1:
+        raise ValueError(f"nth: expected a whole number from 1 on, found {nth!r}")
+    awaited = kind(name, _fixed_nodes(value["node"]) if "node" in value else ())
     awaited.nth = nth
+    try:
+        awaited.from_ns = DURATION.parse(value.get("from", "0s"))
+    except ValueError as error:
+        raise ValueError(f"from: {error}") from None
     return awaited
 
 
@@ -110,8 +167,12 @@ def dump_awaited(event: str) -> object:
     node = {"node": nodes[0] if len(nodes) == 1 else list(nodes)} if nodes else {}
     if isinstance(event, AwaitedOutput):
         return {"output": str(event), **node}
+    start = {"from": show_exact_ns(event.from_ns)} if isinstance(event, AwaitedCount) and event.from_ns else {}
     if isinstance(event, AwaitedCall):
-        return {"call": str(event), "file": event.file, "nth": event.nth, **node}
+        return {"call": str(event), "file": event.file, "nth": event.nth, **node, **start}
+    if isinstance(event, AwaitedStep):
+        to = {"to": event.to[0] if len(event.to) == 1 else list(event.to)} if event.to else {}
+        return {event.kind: str(event), "nth": event.nth, **node, **to, **start}
     return {"event": str(event), **node} if nodes else str(event)
 
 
@@ -122,13 +183,33 @@ def on_each_call(world: World, awaited: AwaitedCall, roster: Roster, callback: C
     def observe(node: str, call: FileCall) -> None:
         nonlocal count
         is_selected = node in (resolve(awaited.nodes, roster, Stream(0)) if awaited.nodes else roster.servers)
-        if is_selected and awaited.matches(call):
+        if is_selected and awaited.matches(call) and world.now - world.origin >= awaited.from_ns:
             count += 1
             if count % awaited.nth == 0:
                 world.nodes[node].disk.is_watched = True
                 callback(node)
 
     world.file_call_observers.append(observe)
+
+
+def on_each_step(world: World, awaited: AwaitedStep, roster: Roster, callback: Callable[["Step"], None]) -> None:
+    """Call `callback` with the awaited request or reply. All selected nodes share one count."""
+    from sim.steps.watcher import watcher_of  # most runs need no decoders
+
+    count = 0
+
+    def is_among(node: str, selector: tuple[str, ...]) -> bool:
+        return not selector or node in resolve(selector, roster, Stream(0))
+
+    def observe(step: "Step") -> None:
+        nonlocal count
+        is_due = awaited.matches(step) and world.now - world.origin >= awaited.from_ns
+        if is_due and is_among(step.node, awaited.nodes) and is_among(step.peer, awaited.to):
+            count += 1
+            if count % awaited.nth == 0:
+                callback(step)
+
+    watcher_of(world).listeners.append(observe)
 
 
 def on_each_event(world: World, event: str, roster: Roster, callback: Callable[[], None]) -> None:
@@ -153,6 +234,8 @@ def on_each_event(world: World, event: str, roster: Roster, callback: Callable[[
         world.output_observers.append(observe_output)
     elif isinstance(event, AwaitedCall):
         on_each_call(world, event, roster, lambda _: callback())
+    elif isinstance(event, AwaitedStep):
+        on_each_step(world, event, roster, lambda _: callback())
     else:
         world.subscribe_named(name, observe)
 
@@ -163,7 +246,8 @@ def defining_package(kind: type[Event]) -> str:
 
 
 _NODE_SCHEMA = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]}
-_CALL_SCHEMA = {"call": {"enum": list(_CALLS)}, "file": {"type": "string"}, "nth": {"type": "integer", "minimum": 1}}
+_COUNT_SCHEMA = {"nth": {"type": "integer", "minimum": 1}, "from": {"type": "string"}}
+_CALL_SCHEMA = {"call": {"enum": list(_CALLS)}, "file": {"type": "string"}, **_COUNT_SCHEMA}
 
 AwaitedField = Annotated[
     Awaited,
@@ -184,6 +268,8 @@ AwaitedField = Annotated[
                         ({"event": {"type": "string"}}, ["event", "node"]),
                         ({"output": {"type": "string"}}, ["output"]),
                         (_CALL_SCHEMA, ["call"]),
+                        ({"request": {"type": "string"}, "to": _NODE_SCHEMA, **_COUNT_SCHEMA}, ["request"]),
+                        ({"reply": {"type": "string"}, "to": _NODE_SCHEMA, **_COUNT_SCHEMA}, ["reply"]),
                     )
                 ),
             ]

@@ -45,6 +45,8 @@ class FaultContext:
         self.stream = stream
         self.roster = roster  # the servers and clients that selectors choose from
         self.damaged_disks = atlas or Atlas(roster.servers)
+        self.connection_id: int | None = None
+        """The TCP connection of the request or reply that has triggered the fault."""
         self.targets: tuple[str, ...] = ()
         self.effect = ""
         self.impact: Impact | None = None

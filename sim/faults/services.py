@@ -8,6 +8,7 @@ from sim.checks.impact import Impact
 from sim.faults.fault import Fault, FaultContext, FigureStyle, Heal, heal_all
 from sim.faults.selectors import Selector, max_servers_matched, selector_for_replay
 from sim.world.node import Node
+from sim.world.pending_message import PendingMessage
 from sim.world.quantities import Duration
 from sim.world.streams import Stream
 from sim.world.units import SECOND, format_ns
@@ -17,6 +18,7 @@ from sim.world.world import World
 class _Connection(Protocol):
     peer: str
     local_port: int
+    connection_id: int
     silenced: int
 
     def reset(self) -> None: ...
@@ -26,6 +28,8 @@ class _Machine(Protocol):
     lookup_faults: list[str]
 
     def latest_connection(self) -> list[_Connection]: ...
+
+    def connection_with_id(self, connection_id: int) -> list[_Connection]: ...
 
 
 class _Program(Protocol):
@@ -53,14 +57,16 @@ class _ProgramFault(Fault):
         return self.model_copy(update={"nodes": selector_for_replay(self.nodes, context.resolved_nodes[0])})
 
     def inject(self, world: World, context: FaultContext) -> Heal | None:
-        fitting = [name for name, node in world.nodes.items() if node.machine is not None and self._applies_to(node)]
+        fitting = [
+            name for name, node in world.nodes.items() if node.machine is not None and self._applies_to(node, context)
+        ]
         context.targets = tuple(name for name in context.resolve(self.nodes, among=fitting) if name in fitting)
         if not context.targets:
             context.skip_reason = f"no {self._lacking} on {' '.join(self.nodes)}"
             return None
         return partial(heal_all, [self._hit(world, world.nodes[name], context) for name in context.targets])
 
-    def _applies_to(self, _: Node, /) -> bool:
+    def _applies_to(self, _: Node, __: FaultContext, /) -> bool:
         return True
 
     @abstractmethod
@@ -89,7 +95,7 @@ class Deploy(_ProgramFault):
     def may_crash_process(self) -> bool:
         return True
 
-    def _applies_to(self, node: Node) -> bool:
+    def _applies_to(self, node: Node, _: FaultContext) -> bool:
         return node.up and node.booted and not cast("_Program", node.actor).has_ended
 
     def _hit(self, world: World, node: Node, context: FaultContext) -> Heal:
@@ -113,7 +119,8 @@ class Deploy(_ProgramFault):
 class ConnectionFault(_ProgramFault):
     """Break one TCP connection of each node: the last on which it or another node has written.
 
-    With `aim: {step: receive}`, that loses a request, or the reply to one that was carried out.
+    With `aim: {step: receive}`, that loses a request, or the reply to one that was carried out. If a `request` or a
+    `reply` under `after` triggers the fault, it breaks the connection of that step.
     """
 
     verb: ClassVar[str] = "connection"
@@ -121,33 +128,67 @@ class ConnectionFault(_ProgramFault):
     example: ClassVar[str] = "{nodes: random:1, mode: silence}"
     _lacking: ClassVar[str] = "open connection"
 
-    mode: Literal["reset", "silence"] = "reset"
-    """reset (both ends get ECONNRESET), or silence (both ignore its packets until the fault heals)."""
+    mode: Literal["reset", "silence", "delay"] = "reset"
+    """reset (both ends get ECONNRESET), silence (both ignore its packets until the fault heals), or delay.
+
+    With `delay`, the data that is sent to the node from now on arrives when the fault heals.
+    """
 
     @classmethod
     def draw(cls, stream: Stream) -> "ConnectionFault":
         return cls(mode="reset" if stream.below(2) else "silence")
 
-    def _applies_to(self, node: Node) -> bool:
-        return bool(cast("_Machine", node.machine).latest_connection())
+    def _applies_to(self, node: Node, context: FaultContext) -> bool:
+        return bool(self._ends(node, context))
 
-    def _hit(self, _: World, node: Node, context: FaultContext) -> Heal:
-        ends = cast("_Machine", node.machine).latest_connection()
+    @staticmethod
+    def _ends(node: Node, context: FaultContext) -> list[_Connection]:
+        machine, chosen = cast("_Machine", node.machine), context.connection_id
+        return machine.latest_connection() if chosen is None else machine.connection_with_id(chosen)
+
+    def _hit(self, world: World, node: Node, context: FaultContext) -> Heal:
+        ends = self._ends(node, context)
 
         def silence(change: int) -> None:
             for end in ends:
                 end.silenced += change
 
-        context.impact = Impact(("loss",))
+        context.impact = Impact(("delay" if self.mode == "delay" else "loss",))
         if ends:  # the program of another target may just have closed it
             context.effect += ", " if context.effect else f"{self.mode} of "
             context.effect += f"{node.name}:{ends[0].local_port} to {ends[0].peer}"
         if self.mode == "silence":
             silence(1)
             return partial(silence, -1)
+        if self.mode == "delay" and ends:
+            return _DelayedData(world, context.id, node.name, ends[0].connection_id).release
         for end in ends[:1]:
             end.reset()
         return lambda: None
+
+
+class _DelayedData:
+    """The network scheduler that holds back one direction of a connection. Acknowledgements pass."""
+
+    selves = False
+
+    def __init__(self, world: World, fault_id: str, receiver: str, connection_id: int) -> None:
+        self.id = fault_id
+        self._network, self._receiver, self._connection_id = world.network, receiver, connection_id
+        self._held: list[PendingMessage] = []
+        world.network.add_scheduler(self)
+
+    def schedule(self, pending: PendingMessage) -> int | None:
+        is_data = pending.kind in ("Data", "Urgent", "Fin") and pending.target == self._receiver
+        if not is_data or getattr(pending.message, "stream", None) != self._connection_id:
+            return pending.delay
+        self._held.append(pending)
+        return None
+
+    def release(self) -> None:
+        self._network.remove_scheduler(self)
+        for pending in self._held:
+            pending.depart(pending.delay)
 
 
 class Dns(_ProgramFault):

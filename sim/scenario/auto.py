@@ -80,7 +80,7 @@ def drawn_settings(scenario: Scenario, seed: int) -> Iterator[tuple[str, object]
         if duration < scenario.duration:
             yield "duration", show_exact_ns(duration)
     for index, entry in enumerate(scenario.workload):
-        if entry.operations is None:
+        if entry.operations is None and entry.requests is None:
             changes = _workload_changes(scenario, entry, tempo, Stream(seed, "nemesis", "auto", "workload", index))
             yield from ((f"workload.{index}.{key}", value) for key, value in changes if key not in nemesis.keep)
 

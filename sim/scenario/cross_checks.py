@@ -15,11 +15,18 @@ from sim.checks.registry import BUILT_IN
 from sim.faults.fault import FAULTS, Fault
 from sim.faults.kinds import expanded, kind_of_option, known_kinds
 from sim.faults.selectors import selector_errors
-from sim.model import Model, UnknownModel, describe_user_error, find_model
+from sim.model import CURRENT_FOLDERS, Model, UnknownModel, describe_user_error, find_model
 from sim.output.suggestions import did_you_mean  # returns a suffix such as ", did you mean 'x'?"
 from sim.scenario.auto import allowed_kinds
 from sim.scenario.check_context import create_check
-from sim.scenario.deployment import client_names, runs_programs, server_names
+from sim.scenario.deployment import (
+    REQUEST_CHECKS,
+    client_names,
+    recorded_workload,
+    runs_programs,
+    server_names,
+    software_of,
+)
 from sim.scenario.error_messages import error_message
 from sim.scenario.roles import roles_of, words_of
 from sim.scenario.schema import FaultEntry, Nemesis, Scenario, SystemEntry, WorkloadEntry
@@ -158,9 +165,34 @@ def _validate_workloads(scenario: Scenario, models: dict[str, Model]) -> Iterato
             yield (*path, "system"), f"no system named {name!r}{did_you_mean(name, tuple(models))}"
         elif entry.system is None and len(models) > 1:
             yield path, f"expected 'system', one of {', '.join(models)}"
+        elif entry.requests is not None:
+            yield from _validate_requests(path, scenario, entry, name)
         else:
             model = models[name].with_parameters(scenario.systems[name].parameters)
             yield from _validate_verbs(path, entry, model, server_names(scenario)[name])
+
+
+def _validate_requests(
+    path: tuple[str | int, ...], scenario: Scenario, entry: WorkloadEntry, system: str
+) -> Iterator[LocatedError]:
+    from sim.recorded.files import BadRecording, read_recording  # most scenarios have no need of it
+
+    assert entry.requests is not None
+    for key in sorted(entry.model_fields_set - {"system", "requests", "timeout"}):
+        yield (*path, key), "this does not apply to `requests`; `requests.every` sets their pace"
+    if len(scenario.workload) > 1 or scenario.tests is not None:
+        yield (*path, "requests"), "other clients would change the stores too; remove the other workloads and `tests`"
+    if software_of(scenario.systems[system]) == "actors":
+        yield (*path, "requests"), f"expected a real program that serves HTTP, but {system} is a model"
+    if scenario.count_from != "ready":
+        yield (
+            (*path, "requests"),
+            "requests begin when all systems are ready; write `version: 3` or `count_from: ready`",
+        )
+    try:
+        read_recording(entry.requests.file, CURRENT_FOLDERS)
+    except BadRecording as error:
+        yield (*path, "requests"), str(error)
 
 
 def _validate_verbs(
@@ -229,6 +261,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
         model_checks = [name for model in models.values() for name in model.checks]
         known = [*model_checks, *(check.name for check in created if check is not None), *BUILT_IN, "recovery"]
         known += ["test-commands"] if scenario.tests else []
+        known += REQUEST_CHECKS if recorded_workload(scenario) else ()
         known += ["verify", "assertions"] if runs_programs(scenario) else []
         system, _, rest = written.rpartition("/")
         name = rest if system in scenario.systems else written
@@ -247,6 +280,10 @@ def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
         if entry.when.after is not None:
             for _, message in selector_errors(entry.when.after.nodes, names, roles, tuple(scenario.systems)):
                 yield ("faults", index, "after", "node"), message
+            for _, message in selector_errors(
+                getattr(entry.when.after, "to", ()), names, roles, tuple(scenario.systems)
+            ):
+                yield ("faults", index, "after", "to"), message
         if entry.when.aim is not None:
             for _, message in selector_errors(entry.when.aim.nodes or (), names, roles, tuple(scenario.systems)):
                 yield ("faults", index, "aim", "nodes"), message

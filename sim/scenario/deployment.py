@@ -7,6 +7,8 @@ from sim.scenario.schema import Scenario, SystemEntry, WorkloadEntry
 from sim.world.quantities import DURATION
 from sim.world.script import Phase, Script, Step
 
+REQUEST_CHECKS = ("all-or-nothing", "no-double-effect", "request-ends", "healthy")
+"""The checks that a workload of recorded requests brings."""
 _SOFTWARE_OF_BUILDS: dict[tuple[object, int, str], Software] = {}
 
 
@@ -31,6 +33,10 @@ def driver_name(scenario: Scenario) -> str:
     if scenario.tests is None or not scenario.tests.singleton:
         return ""
     return "tests" if len(scenario.systems) == 1 else f"{scenario.tests.system or next(iter(scenario.systems))}/tests"
+
+
+def recorded_workload(scenario: Scenario) -> WorkloadEntry | None:
+    return next((entry for entry in scenario.workload if entry.requests is not None), None)
 
 
 def has_leader(scenario: Scenario) -> bool:
@@ -95,6 +101,8 @@ def client_names(scenario: Scenario) -> tuple[str, ...]:
 def _scripts_of(
     scenario: Scenario, entry: WorkloadEntry, system: str, prefix: str, clients_before: int
 ) -> list[Script]:
+    if entry.requests is not None:
+        return [Script(f"{prefix}c1", timeout_ns=entry.timeout, literal=(), system=system)]
     if entry.operations is not None:
         return _explicit_scripts(entry, system, prefix)
     # By default, all of the model's operation types (`verbs`, such as get and put) have the same weight.

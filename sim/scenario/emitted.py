@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 from types import ModuleType
 
-from sim.faults.awaited import AwaitedCall, AwaitedOutput, defining_package
+from sim.faults.awaited import AwaitedCount, AwaitedOutput, defining_package
 from sim.faults.byzantine.behaviour import Acted
 from sim.model import Model, find_model
 from sim.output.suggestions import did_you_mean
@@ -21,7 +21,7 @@ def unknown_events(scenario: Scenario) -> Iterator[tuple[tuple[str | int, ...], 
         awaited: list[tuple[tuple[str, ...], str]] = [(("after",), entry.when.after)] if entry.when.after else []
         awaited += [((entry.fault.verb, field), event) for field, event in entry.fault.awaited_events()]
         for path, event in awaited:
-            if not isinstance(event, AwaitedOutput | AwaitedCall) and (message := _why_unknown(scenario, event)):
+            if not isinstance(event, AwaitedOutput | AwaitedCount) and (message := _why_unknown(scenario, event)):
                 yield ("faults", index, *path), message
 
 

@@ -12,7 +12,16 @@ from functools import partial
 from sim.checks.impact import Impact
 from sim.faults.aim import EventTrigger
 from sim.faults.atlas import Atlas
-from sim.faults.awaited import Awaited, AwaitedCall, AwaitedOutput, on_each_call, on_each_event
+from sim.faults.awaited import (
+    Awaited,
+    AwaitedCall,
+    AwaitedCount,
+    AwaitedOutput,
+    AwaitedStep,
+    on_each_call,
+    on_each_event,
+    on_each_step,
+)
 from sim.faults.fault import Fault, FaultContext, Heal, heal_all
 from sim.faults.kinds import NETWORK_FAULTS
 from sim.faults.selectors import Roster, names_node_or_system, resolve
@@ -87,7 +96,11 @@ class FaultInjector:
         """By id, the faults that have found no target and wait for one, each with the reason."""
         self._merged: set[str] = set()  # the ids of the faults that have joined one of those
         self.trunk_ns: int | None = None
-        """If it is set, the faults after this time are left to `branch`."""
+        """If it is set, the faults after this time and the settle phase are left to `branch`."""
+        if plan.awaits_steps:
+            from sim.steps.watcher import watcher_of  # most runs need no decoders
+
+            watcher_of(world)  # it must see the connections that programs open during their start
 
     @property
     def _settle_start_ns(self) -> int:
@@ -131,15 +144,19 @@ class FaultInjector:
                 self._world.at(self._world.origin + planned.at_ns, self._beginning(planned))
         if self.trunk_ns is not None:
             self._backdated_at = self._world.backdated_at()
-        self._world.at(self._settle_start_ns, self._settle)
+        else:
+            self._world.at(self._settle_start_ns, self._settle)
 
-    def branch(self, plan: Plan) -> None:
+    def branch(self, plan: Plan, settle_start_ns: int) -> None:
         """Go on with a plan that equals the present one up to `trunk_ns`, as if it had been there from the start."""
         assert self.trunk_ns is not None
-        self._plan = plan
+        self._plan, self._fault_phase_ns = plan, settle_start_ns
         for planned in plan.faults:
             if planned.at_ns is not None and planned.at_ns > self.trunk_ns:
                 self._backdated_at(self._world.origin + planned.at_ns, self._beginning(planned))
+            elif planned.after is not None and planned.id not in self._trigger_counts:  # its count begins later
+                self._wait_for(planned, planned.after)
+        self._backdated_at(self._settle_start_ns, self._settle)
 
     def _beginning(self, planned: PlannedFault) -> Callable[[], None]:
         begin: Callable[[PlannedFault, int], None] = self._fire if planned.aim is None else self._aim
@@ -163,18 +180,22 @@ class FaultInjector:
     def _wait_for(self, planned: PlannedFault, event: str) -> None:
         self._trigger_counts[planned.id] = 0
 
-        def on_event(caller: str = "") -> None:
+        def on_event(caller: str = "", connection_id: int | None = None) -> None:
             occurrence = self._trigger_counts[planned.id] + 1
             if occurrence <= planned.times and self._world.now < self._settle_start_ns:
                 self._trigger_counts[planned.id] = occurrence
-                self._world.at(self._world.now, lambda: self._fire(planned, occurrence, caller))
+                self._world.at(self._world.now, lambda: self._fire(planned, occurrence, caller, connection_id))
 
         if isinstance(event, AwaitedCall):
             on_each_call(self._world, event, self._roster, on_event)
+        elif isinstance(event, AwaitedStep):
+            on_each_step(self._world, event, self._roster, lambda step: on_event(step.node, step.connection_id))
         else:
             on_each_event(self._world, event, self._roster, on_event)
 
-    def _fire(self, planned: PlannedFault, occurrence: int, aimed_at: str = "") -> None:
+    def _fire(
+        self, planned: PlannedFault, occurrence: int, aimed_at: str = "", connection_id: int | None = None
+    ) -> None:
         """Inject a fault unless the settle phase has begun. Each occurrence has its own random stream."""
         world = self._world
         if world.now >= self._settle_start_ns:
@@ -192,6 +213,7 @@ class FaultInjector:
             aimed_at="" if aimed_at in spared else aimed_at,
         )
         self._waiting.pop(planned.id, None)
+        context.connection_id = connection_id
         heal = planned.fault.inject(world, context)
         if heal is None:
             self._retry_or_skip(planned, occurrence, kind, context)
@@ -277,7 +299,7 @@ class FaultInjector:
                 reason = f"no {planned.after}{suffix} was emitted"
                 if isinstance(planned.after, AwaitedOutput):
                     reason = f"no output{suffix} contained {str(planned.after)!r}"
-                elif isinstance(planned.after, AwaitedCall):
+                elif isinstance(planned.after, AwaitedCount):
                     reason = planned.after.why_missed
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
             elif planned.id in self._waiting:

@@ -14,6 +14,9 @@ SCENARIOS = "scenarios"
 ROOT = Path(__file__).parents[2]
 """The folder of Seedstorm's own packages and scenarios."""
 
+SOURCE_FILE = ".source-scenario"
+"""Lies beside generated scenarios, and holds the relative path of the scenario whose folders they use."""
+
 _ANCHOR = "/./"  # as in rsync, it ends the part of a path that was the working directory
 
 
@@ -23,6 +26,8 @@ def folders_near(path: str) -> tuple[str, ...]:
         directory = Path(path).resolve().parent
     except ValueError:  # no file can have this name, but a scenario that was loaded from text can
         return (str(Path.cwd()),)
+    if os.path.isfile(source := directory / SOURCE_FILE):
+        directory = (directory / os.fsdecode(source.read_bytes().rstrip(b"\r\n"))).resolve().parent
     projects = [folder.parent for folder in (directory, *directory.parents) if folder.name == SCENARIOS]
     former, is_anchored, _ = path.partition(_ANCHOR)
     working = [Path(former).resolve(), Path.cwd()] if is_anchored else [Path.cwd()]

@@ -12,6 +12,7 @@ from hashlib import blake2b
 
 import msgspec
 
+from sim.faults.awaited import AwaitedStep
 from sim.faults.fault import Fault
 from sim.faults.kinds import expanded, without_kinds
 from sim.model import find_model
@@ -35,6 +36,12 @@ class Plan:
     notes: tuple[str, ...] = ()
     version: int = 1
     """The version of the scenario format."""
+
+    @property
+    def awaits_steps(self) -> bool:
+        """Whether a request or a reply starts or ends one of the faults."""
+        ends = (event for planned in self.faults for _, event in planned.fault.awaited_events())
+        return any(isinstance(event, AwaitedStep) for event in (*(planned.after for planned in self.faults), *ends))
 
     def as_entries(self) -> list[dict[str, object]]:
         """Return the plan as the `faults:` list of a scenario."""

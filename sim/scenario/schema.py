@@ -235,6 +235,30 @@ class PhaseEntry(Section):
     """The rate, in place of the workload's."""
 
 
+class RequestsEntry(Section):
+    """Recorded HTTP requests, which one client sends in order. The short form is the name of the file."""
+
+    file: str
+    """A HAR file, a `.http` file or curl lines, beside the scenario."""
+    port: Annotated[int, Field(strict=True, ge=1, le=65_535)] | None = None
+    """The port of the system. By default it is the recorded one, or the only one on which the system listens."""
+    every: Annotated[Duration, Field(ge=1)] = 2 * SECOND
+    """The time between a reply and the next request, in which background work can finish."""
+    ignore: Names = ()
+    """What is not compared: globs for tables, `TABLE.COLUMN`, Redis keys, or `SYSTEM.POST /path` of a stub."""
+    stores: Names = ()
+    """URLs with logins, such as `postgresql://user:password@db/shop`, if the systems' variables do not give them."""
+    quiet: Annotated[Duration, Field(ge=1)] = 30 * SECOND
+    """How long to wait after the recovery before the stores are read. A job that is redelivered later goes unseen."""
+    within: Duration = 300 * SECOND
+    """How much longer the application may take to repair a difference."""
+
+    @pydantic.model_validator(mode="before")
+    @classmethod
+    def _from_name(cls, value: object) -> object:
+        return {"file": value} if isinstance(value, str) else value
+
+
 class WorkloadEntry(Section):
     """The clients of a system, with random operations or with listed ones."""
 
@@ -252,6 +276,8 @@ class WorkloadEntry(Section):
     """How long a client waits for an answer."""
     operations: tuple[dict[str, object], ...] | None = None
     """Operations in place of random ones, such as `[{at: 1s, client: c1, put: [x, v]}]`."""
+    requests: RequestsEntry | None = None
+    """Recorded HTTP requests in place of a client class. They bring their own checks, and `timeout` is 60 s."""
     until: Duration | None = None
     """Clients start no operation after this time, so that new requests cannot mask a stuck one."""
     surge: Annotated[int, Field(strict=True, ge=1, le=1000)] = 1
@@ -273,6 +299,8 @@ class When(Section):
     """Fire when this event is emitted: a name, or `{event: BecameLeader, node: n2}`.
 
     For a real program it can also be a line, `{output: ready}`, or a file call, `{call: fsync, file: "*.wal", nth: 3}`.
+    It can be a request that it sends, `{request: COMMIT, node: web/n1, to: db/n1}`, or the `reply` to one. The count
+    of calls, requests and replies begins at the time `from`.
     """
     for_: DurationRange | None = Field(None, alias="for")
     """Heal after this duration or range. By default the fault lasts until the settle phase."""

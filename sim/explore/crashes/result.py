@@ -1,13 +1,15 @@
 """What a crash test has found, and how much it has covered."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from sim.explore.crashes.commands import CrashTest
 from sim.output import status
 
 if TYPE_CHECKING:
     from sim.explore.crashes.disks import SavedDisk
+
+FindingT = TypeVar("FindingT")
 
 
 @dataclass
@@ -67,22 +69,24 @@ class Coverage:
     full_disks: int = 0
 
 
-@dataclass(repr=False)
-class CrashResult:
-    """The result of `crash_test`. Its `repr` lists the findings."""
+@dataclass(repr=False, kw_only=True)
+class Findings(Generic[FindingT]):
+    """What the results of a command and of a scenario share."""
 
-    test: CrashTest
-    points: list[CrashPoint] = field(default_factory=list)
-    findings: list[Finding] = field(default_factory=list)
-    coverage: Coverage = field(default_factory=Coverage)
+    findings: list[FindingT] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     undecided: list[str] = field(default_factory=list)
     """Why the absence of findings is no pass."""
     interrupted: bool = False
 
     @property
+    def new_findings(self) -> list[FindingT]:
+        """Those that are not listed as known."""
+        return self.findings
+
+    @property
     def verdict(self) -> str:
-        return "fail" if self.findings else "unknown" if self.undecided or self.interrupted else "pass"
+        return "fail" if self.new_findings else "unknown" if self.undecided or self.interrupted else "pass"
 
     @property
     def ok(self) -> bool:
@@ -92,6 +96,15 @@ class CrashResult:
     def exit_status(self) -> int:
         statuses = {"pass": status.PASS, "fail": status.VIOLATION, "unknown": status.UNKNOWN}
         return status.INTERRUPTED if self.interrupted else statuses[self.verdict]
+
+
+@dataclass(repr=False)
+class CrashResult(Findings[Finding]):
+    """The result of `crash_test`. Its `repr` lists the findings."""
+
+    test: CrashTest
+    points: list[CrashPoint] = field(default_factory=list)
+    coverage: Coverage = field(default_factory=Coverage)
 
     def __repr__(self) -> str:
         lines = [f"{finding.sentence} (needs {finding.needs}; {finding.check})" for finding in self.findings]

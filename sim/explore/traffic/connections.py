@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from sim.explore.traces.excerpt import TraceExcerpt
 from sim.explore.traces.records import TraceRecord
-from sim.explore.traffic.protocols import MALFORMED, Decoder, Utterance, decoder_for
+from sim.steps.protocols import MALFORMED, Decoder, Utterance, decoder_for
 from sim.world import trace as codes
 from sim.world.units import format_ns
 

@@ -158,6 +158,20 @@ class Machine:
         """Return the ends, this one first, of the open connection to another node that was written to last."""
         return max(self._open_ends(), key=lambda ends: max(end.written_ns for end in ends), default=[])
 
+    def connection_with_id(self, connection_id: int) -> list[Connection]:
+        """Return the ends of a connection, this one first. The last packet of its handshake may be on its way."""
+        for own in self._connections.values():
+            if own.connection_id == connection_id:
+                peer, peer_port, port = own.key
+                far = machine_of(self.world.nodes[peer])._connections.get((self.node.name, port, peer_port))
+                return [own] if far is None else [own, far]
+        return []
+
+    def open_ports(self) -> list[int]:
+        """Return the TCP ports on which a program accepts connections from other nodes."""
+        bindings = self._ports["tcp"].values()
+        return sorted({one.port for one in bindings if one.listening and not is_loopback(one.host)})
+
     def half_open(self) -> list[Connection]:
         """Return the connections with an unanswered request that their peer no longer knows."""
         return [own for own, *far in self._open_ends() if not far and own.awaits_reply]
@@ -479,6 +493,8 @@ class Machine:
             self._report_contact(connection.peer)
             for observer in self.world.send_observers:
                 observer(self.node.name, connection.peer, data)
+            for write_observer in self.world.write_observers:
+                write_observer(self.node.name, connection, data)
             if self._reported_send_space.get(handle, 0) <= 0:
                 self.on_writable(connection)
 

@@ -166,6 +166,10 @@ class Connection:
         self._send_buffer_grows = False
 
     @property
+    def has_connected(self) -> bool:
+        return self._sends_syn
+
+    @property
     def awaits_reply(self) -> bool:
         """Whether this end has connected and written, and has since got only acknowledgements. It resends nothing."""
         is_quiet = not (self._retransmit_queue or self._unsent or self.fin_received or self._discarded)

@@ -92,7 +92,7 @@ class Playbook(ABC):
             yield "duration", show_exact_ns(duration)
         self.play(duration)
         for index, entry in enumerate(scenario.workload):
-            if entry.operations is None:
+            if entry.operations is None and entry.requests is None:
                 changes = self.load(entry, given_ns, phase_ns)
                 if not entry.phases and (phases := self._phases(entry)):
                     changes["phases"] = phases

@@ -5,7 +5,7 @@ an fsync of the directory completes, a new file may lose its name (Pillai and ot
 Equal", OSDI 2014). Background writeback persists dirty data after 5 to 30 s, so unsynced data may survive a crash.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 import msgspec
@@ -67,6 +67,8 @@ class Disk:
         """Brings what a real program has stored through mappings into the page cache."""
         self.on_power_cut: Callable[[list[str]], None] | None = None
         """Receives what a power cut has done that ext4 would not allow."""
+        self.sync_observers: Sequence[Callable[[str, str], None]] = ()
+        """Each receives the names of the disk and the file whenever a sync completes."""
         self.is_watched = False
         """Whether a file call has triggered a fault. That fires at the instant of that call, and must not undo it."""
         self.volume = Volume(profile, stream.child("writeback"))
@@ -315,6 +317,8 @@ class Disk:
 
     def _apply_sync(self, sync: Sync) -> DiskError | None:
         volume, faults = self.volume, self.faults
+        for observer in self.sync_observers:
+            observer(self.name, sync.name)
         if not faults.sync_faults:
             volume.complete(sync)
             return None

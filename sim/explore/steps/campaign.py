@@ -1,0 +1,381 @@
+"""Tries a fault after every step of a scenario.
+
+The scenario runs once without faults, and `listing.py` finds its distinct steps. `faults.py` gives the faults of each
+step. A trial is an ordinary scenario with one of them, which the scenario's own checks judge. If a trial passes, it is
+run again with a second restart, because some damage shows only then. That takes a run of its own, since a `verify`
+may change what it reads.
+
+Trials wait in a heap, by the rank of their fault and then by their step's position in its row. So every operation gets
+its most promising faults early. Results are taken in that order too, so they do not depend on the number of workers.
+"""
+
+import heapq
+import time
+from collections import Counter, deque
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future
+from dataclasses import dataclass, field, replace
+from itertools import count
+
+from sim.execution.snapshots import BOOTED
+from sim.explore.case import SeededScenario
+from sim.explore.crashes.commands import CrashTestError
+from sim.explore.failure import CRASH_CHECK
+from sim.explore.steps.fault_free import BACKGROUND_NS, fault_free, recorded_requests, with_faults
+from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, second_restart
+from sim.explore.steps.listing import BACKGROUND, START, Place, places_of
+from sim.explore.steps.result import StepFinding, StepResult, StepTest, Tally
+from sim.explore.steps.trials import Call, Failure, Outcome, Trial, free_snapshots, run_trial
+from sim.explore.workers.pool import WorkerPool, open_pool
+from sim.explore.workers.worker import new_campaign
+from sim.scenario.deployment import (
+    REQUEST_CHECKS,
+    client_names,
+    recorded_workload,
+    runs_programs,
+    server_names,
+    software_of,
+)
+from sim.scenario.loader import LoadedScenario
+from sim.scenario.roles import external_servers, roles_of
+from sim.scenario.schema import Scenario
+from sim.world.units import MS, SECOND, format_count
+
+_ROUNDS_MAX = 3
+_RECOVERY_NS = 2 * SECOND
+"""The time from the end of a fault to a second restart, and in which a second fault can come."""
+_SECOND_STEPS_MAX = 12
+_SECOND_FAULTS = ("kill", "lost-reply", "power-cut")
+_LOW_PRIORITY, _SECOND_PRIORITY = 8, 20
+_DIVERGED = "a run from a snapshot diverged, so others may be wrong too; run this again with SEEDSTORM_SNAPSHOTS=0"
+
+
+@dataclass(order=True)
+class _Attempt:
+    """The faults of one trial. The first follows the step of `place`."""
+
+    priority: tuple[int, ...]
+    place: Place = field(compare=False)
+    faults: tuple[StepFault, ...] = field(compare=False)
+
+    @property
+    def name(self) -> str:
+        last = self.faults[-1].name
+        return last if len(self.faults) == 1 or last == "second-restart" else "second fault"
+
+
+def step_test(
+    loaded: LoadedScenario,
+    test: StepTest | None = None,
+    executor: str = "serial",
+    on_progress: Callable[[str], None] = lambda _: None,
+    on_finding: Callable[[int, StepFinding], None] = lambda *_: None,
+) -> StepResult:
+    """Raise CrashTestError if the scenario cannot run. An interrupt returns what is known by then."""
+    pool = open_pool(executor)
+    campaign = _Campaign(loaded, test or StepTest(), pool, on_progress, on_finding)
+    try:
+        campaign.run()
+    except KeyboardInterrupt:
+        campaign.result.interrupted = True
+    finally:
+        pool.close(wait=not campaign.result.interrupted)
+        free_snapshots()
+    campaign.conclude()
+    return campaign.result
+
+
+class _Campaign:
+    """One search under way."""
+
+    _base: SeededScenario
+
+    def __init__(
+        self,
+        loaded: LoadedScenario,
+        test: StepTest,
+        pool: WorkerPool,
+        on_progress: Callable[[str], None],
+        on_finding: Callable[[int, StepFinding], None],
+    ) -> None:
+        self._loaded, self._test, self._pool = loaded.from_here(), test, pool
+        self._on_progress, self._on_finding = on_progress, on_finding
+        scenario = loaded.scenario
+        self.result = StepResult(name=scenario.name, seed=scenario.seed if test.seed is None else test.seed)
+        self._deadline = None if test.time_limit_s is None else time.monotonic() + test.time_limit_s
+        self._id = new_campaign()
+        self._heap: list[_Attempt] = []
+        self._serials = count()
+        self._first_call_ns = 0
+        self._undecided: Counter[str] = Counter()
+        self._examples: dict[str, str] = {}  # for each reason in `_undecided`
+
+    def run(self) -> None:
+        recorded = self._record()
+        if recorded.failures:
+            subject = _subject_of(recorded.failures[0], row="")
+            self._add_finding(StepFinding(f"{subject} without any fault", recorded.failures, self._base, []))
+            self.result.undecided.append("no fault was tried, because the scenario fails without any")
+            return
+        if recorded.undecided:
+            self.result.undecided.append(f"without any fault, {recorded.undecided}")
+            return
+        self._plan(recorded)
+        waiting: deque[tuple[_Attempt, Trial, Future[Outcome]]] = deque()
+        while self._heap or waiting:
+            # A result adds only trials of a higher rank. Finish a rank first, to keep the order for any capacity.
+            while self._heap and len(waiting) < max(1, self._pool.workers) and not self._is_out_of_time():
+                if waiting and self._heap[0].priority[0] > waiting[0][0].priority[0]:
+                    break
+                trial = self._trial_of(attempt := heapq.heappop(self._heap))
+                waiting.append((attempt, trial, self._pool.submit(run_trial, trial)))
+            if not waiting:
+                return
+            attempt, trial, future = waiting.popleft()
+            self._judge(attempt, trial, self._result_of(future, trial))
+            self._show_progress()
+
+    def _is_out_of_time(self) -> bool:
+        return self._deadline is not None and time.monotonic() >= self._deadline
+
+    def _result_of(self, future: Future[Outcome], trial: Trial) -> Outcome:
+        return self._pool.result_with_retries(future, run_trial, trial) or Outcome(undecided="its worker died")
+
+    # The fault-free run.
+
+    def _record(self) -> Outcome:
+        """Run without faults. If a verb never succeeds, it may need what a later verb does, so add further rounds."""
+        self._on_progress("running without faults")
+        case = None
+        for rounds in range(1, _ROUNDS_MAX + 1):
+            if case == (case := fault_free(self._loaded, self.result.seed, rounds)):
+                break
+            recorded = self._run_fault_free(case)
+            if recorded.failures or not _never_succeeded(recorded.calls):
+                break
+        if self._is_recorded and recorded.calls and not recorded.failures:
+            needed_ns = recorded.calls[: recorded_requests(self._loaded)][-1].t_ns + 2 * BACKGROUND_NS
+            if needed_ns > self._base.duration_ns - self._base.settle_ns:  # the replies were slow
+                recorded = self._run_fault_free(with_faults(self._base, [], needed_ns))
+        self.result.notes += recorded.notes
+        if self._has_programs and (failing := _never_succeeded(recorded.calls)):
+            self.result.untried.append(f"a successful {' or '.join(failing)}: there was none without faults")
+        return recorded
+
+    def _run_fault_free(self, case: SeededScenario) -> Outcome:
+        self._base, recorded = case, run_trial(Trial(case, records_steps=True, campaign=self._id))
+        if recorded.failures and recorded.failures[0].kind.check == CRASH_CHECK:
+            raise CrashTestError(f"without any fault, the run stops: {recorded.failures[0].detail}")
+        return recorded
+
+    @property
+    def _is_recorded(self) -> bool:
+        return recorded_workload(self._loaded.scenario) is not None
+
+    @property
+    def _has_programs(self) -> bool:
+        return runs_programs(self._loaded.scenario)
+
+    def _plan(self, recorded: Outcome) -> None:
+        scenario, result = self._base.load().scenario, self.result
+        servers = server_names(scenario)
+        self._systems = {node: system for system, nodes in servers.items() for node in nodes}
+        self._systems |= dict.fromkeys(client_names(scenario), "clients")
+        self._names = {node: node for node in self._systems}
+        self._names |= {nodes[0]: system for system, nodes in servers.items() if len(nodes) == 1}
+        self._external, self._stores = frozenset(external_servers(scenario)), _stores_behind_services(scenario)
+        self._timeout_ns = max((entry.timeout for entry in scenario.workload), default=SECOND)
+        self._end_ns = scenario.duration - scenario.settle
+        self._busy_until_ns = 0 if self._is_recorded else self._end_ns  # recorded requests pause at the first fault
+        calls = [call for call in _calls_of(recorded) if call.t_ns < self._end_ns] if self._has_programs else []
+        self._first_call_ns = calls[0].t_ns if calls else 0
+        faults = self._faults_for(recorded, [call.t_ns for call in calls])
+        for name, places in places_of(recorded.steps, calls, self._systems, self._end_ns).items():
+            for position, place in enumerate(places):
+                for fault in faults.at(place):
+                    if fault.name in self._test.faults:
+                        rank = fault.rank(place) + _LOW_PRIORITY * (name in (START, BACKGROUND))
+                        self._add(rank, position, place, (fault,))
+            if planned := [place for place in places if place.planned]:
+                result.rows[name] = planned
+        result.untried += self._left_out(recorded)
+        if not self._heap:
+            why = "none of the chosen faults applies to its steps" if recorded.steps else "the scenario has no steps"
+            result.undecided.append(why)
+
+    def _faults_for(self, recorded: Outcome, starts_ns: Sequence[int]) -> StepFaults:
+        return StepFaults(
+            recorded, starts_ns, self._names, external=self._external, stores=self._stores,
+            client_timeout_ns=self._timeout_ns,
+        )  # fmt: skip
+
+    def _left_out(self, recorded: Outcome) -> Iterator[str]:
+        scenario = self._loaded.scenario
+        if scenario.faults or scenario.nemesis:
+            yield "the scenario's own `faults` and `nemesis`"
+        writers = {step.node for step in recorded.steps if step.kind == "file"}
+        if stores := sorted({self._systems[node] for node in self._stores & writers}):
+            yield f"file calls and power cuts of {', '.join(stores)} (`role: store`, without a workload of its own)"
+        if external := sorted({self._systems[node] for node in self._external}):
+            yield f"crashes of {', '.join(external)} (`role: external`)"
+        if others := [name for name in FAULTS if name not in self._test.faults]:
+            yield f"the faults {', '.join(others)}"
+        if self._test.depth == 1:
+            yield "a second fault during the retry or recovery (--depth 2)"
+
+    def _add(self, rank: int, position: int, place: Place, faults: tuple[StepFault, ...]) -> None:
+        attempt = _Attempt((rank, position, next(self._serials)), place, faults)
+        heapq.heappush(self._heap, attempt)
+        place.planned += 1
+        self.result.tallies.setdefault(attempt.name, Tally()).planned += 1
+
+    # Trials.
+
+    def _until_ns(self, faults: Sequence[StepFault]) -> int:
+        """Return when the settle phase of a trial begins."""
+        has_second_faults = self._test.depth > 1 and len(faults) == 1
+        return max(self._busy_until_ns, faults[-1].healed_ns + (_RECOVERY_NS if has_second_faults else MS))
+
+    def _trial_of(self, attempt: _Attempt) -> Trial:
+        faults = attempt.faults
+        entries = [{"id": _id_of(number, fault), **fault.entry} for number, fault in enumerate(faults, 1)]
+        case = with_faults(self._base, entries, self._until_ns(faults))
+        snapshot_ns = self._first_call_ns - 2  # a fault that must be in place before its step comes 1 ns early
+        if faults[0].from_ns <= snapshot_ns or snapshot_ns < 0:
+            snapshot_ns = BOOTED
+        can_branch = snapshot_ns != BOOTED or self._loaded.scenario.count_from == "ready"
+        records_steps = self._test.depth > 1 and len(faults) == 1
+        return Trial(case, self._base if can_branch else None, snapshot_ns, records_steps, self._id)
+
+    def _judge(self, attempt: _Attempt, trial: Trial, outcome: Outcome) -> None:
+        if outcome.is_copy and any(self._finding_of(attempt, failure) is None for failure in outcome.failures[:1]):
+            straight = replace(trial, trunk=None)
+            confirmed = self._result_of(self._pool.submit(run_trial, straight), straight)
+            outcome = replace(confirmed, has_diverged=confirmed.fingerprint != outcome.fingerprint)
+        self._note_snapshots(outcome)
+        place, tally = attempt.place, self.result.tallies[attempt.name]
+        place.tried += 1
+        tally.tried += 1
+        if outcome.failures:
+            place.failed += 1
+            self._report(attempt, trial.case, outcome.failures)
+        if not outcome.failures and outcome.fingerprint and len(outcome.fired) < len(attempt.faults):
+            tally.missed += 1
+        elif outcome.undecided:  # a known failure does not decide a run either
+            reason = outcome.undecided.partition(":")[0]
+            self._undecided[reason] += 1
+            self._examples.setdefault(reason, f"if {_phrase_of(attempt)}, {outcome.undecided}")
+        elif not outcome.failures:
+            self._go_deeper(attempt, outcome)
+
+    def _note_snapshots(self, outcome: Outcome) -> None:
+        result, note = self.result, f"every run boots again, because {outcome.snapshot_problem}"
+        if outcome.has_diverged and _DIVERGED not in result.undecided:
+            result.undecided.append(_DIVERGED)
+        if outcome.snapshot_problem and note not in result.notes:
+            result.notes.append(note)
+
+    def _go_deeper(self, attempt: _Attempt, outcome: Outcome) -> None:
+        """Add the trials that continue one which has passed."""
+        (rank, position, _), place, last = attempt.priority, attempt.place, attempt.faults[-1]
+        if last.name != "second-restart" and "second-restart" in self._test.faults and last.node:
+            restart = second_restart(last.node, max(self._busy_until_ns, last.healed_ns + _RECOVERY_NS))
+            keeps_files = place.step.kind in ("file", "write")
+            later = RANKS[restart.name] // 2 if keeps_files else RANKS[restart.name] * 2
+            self._add(rank + later, position, place, (*attempt.faults, restart))
+        if not outcome.steps:
+            return
+        # The trigger of the second fault counts from just after the first step, which is the same in both runs.
+        since_ns = place.step.t_ns + 2
+        steps = [step for step in outcome.steps if step.t_ns > since_ns and step.node not in outcome.clients]
+        steps = [step for step in steps if last.node in (step.node, step.peer)]
+        rows = places_of(steps, [], self._systems, last.healed_ns + _RECOVERY_NS)
+        places = sorted((one for row in rows.values() for one in row), key=lambda one: one.step.t_ns)
+        faults = self._faults_for(outcome, [since_ns])
+        for index, second in enumerate(places[:_SECOND_STEPS_MAX]):
+            for fault in faults.at(second):
+                if fault.name in _SECOND_FAULTS and fault.name in self._test.faults:
+                    self._add(_SECOND_PRIORITY + rank + fault.rank(second), index, place, (last, fault))
+
+    # Findings.
+
+    def _finding_of(self, attempt: _Attempt, failure: Failure) -> int | None:
+        """Failures of one kind have one cause if they follow the same operation, or a step of the same name."""
+        place = attempt.place
+        for number, finding in enumerate(self.result.findings, 1):
+            is_related = any(
+                other.row == place.row or (other.step.name, other.step.kind) == (place.step.name, place.step.kind)
+                for other in finding.places
+            )
+            if finding.failure.kind == failure.kind and (is_related or failure.kind.check in REQUEST_CHECKS):
+                return number
+        return None
+
+    def _add_finding(self, finding: StepFinding) -> int:
+        self.result.findings.append(finding)
+        self._on_finding(len(self.result.findings), finding)
+        return len(self.result.findings)
+
+    def _report(self, attempt: _Attempt, case: SeededScenario, failures: tuple[Failure, ...]) -> None:
+        findings, place = self.result.findings, attempt.place
+        if (number := self._finding_of(attempt, failures[0])) is None:
+            subject = _subject_of(failures[0], place.row if self._first_call_ns else "")
+            number = self._add_finding(StepFinding(f"{subject} if {_phrase_of(attempt)}", failures, case, [place]))
+        else:
+            findings[number - 1].runs += 1
+            findings[number - 1].places += [place] * (number not in place.findings)
+        place.findings += [number] * (number not in place.findings)
+
+    def conclude(self) -> None:
+        result = self.result
+        for reason, runs in self._undecided.items():
+            result.undecided.append(f"{format_count(runs, 'run')} had no verdict: {self._examples[reason]}")
+        if self._heap and not result.interrupted:
+            result.undecided.append(f"the time was over with {format_count(len(self._heap), 'run')} left")
+        if result.runs and all(tally.missed == tally.tried for tally in result.tallies.values()):
+            result.undecided.append("no fault found anything to hit")
+
+    def _show_progress(self) -> None:
+        result, planned = self.result, sum(tally.planned for tally in self.result.tallies.values())
+        steps = f"{sum(place.tried > 0 for place in result.places):,} of {len(result.places):,} steps"
+        self._on_progress(
+            f"{steps}, {result.runs:,} of {planned:,} runs, {format_count(len(result.findings), 'finding')}"
+        )
+
+
+def _stores_behind_services(scenario: Scenario) -> frozenset[str]:
+    """Return the nodes of the real stores that only other systems use. Their file formats are not under test."""
+    roles, servers = roles_of(scenario), server_names(scenario)
+    if not {"service", "job"} & set(roles.values()):
+        return frozenset()
+    tested = {entry.system for entry in scenario.workload}
+    stores = (name for name, role in roles.items() if role == "store" and name not in tested)
+    return frozenset(
+        node for name in stores if software_of(scenario.systems[name]) != "actors" for node in servers[name]
+    )
+
+
+def _id_of(number: int, fault: StepFault) -> str:
+    """The id seeds the fault's draws, such as where a write tears. So it differs from step to step."""
+    return f"{fault.name}-{number}-{fault.healed_ns // 1000}"
+
+
+def _subject_of(failure: Failure, row: str) -> str:
+    if failure.kind.check in REQUEST_CHECKS:  # these name the request
+        return failure.detail
+    return f"{failure.kind.check} fails" + (row and f" {'during' if row in (START, BACKGROUND) else 'after'} {row}")
+
+
+def _phrase_of(attempt: _Attempt) -> str:
+    return ", and then ".join(fault.phrase for fault in attempt.faults)
+
+
+def _never_succeeded(calls: Sequence[Call]) -> list[str]:
+    successful = {call.name for call in calls if call.has_succeeded}
+    return [name for name in dict.fromkeys(call.name for call in calls) if name not in successful]
+
+
+def _calls_of(recorded: Outcome) -> Sequence[Call]:
+    """A test suite records no operations, so its requests stand for them."""
+    requests = (step for step in recorded.steps if step.kind == "request" and step.node in recorded.clients)
+    return recorded.calls or [Call(step.t_ns, step.name, has_succeeded=True) for step in requests]

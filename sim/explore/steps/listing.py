@@ -1,0 +1,86 @@
+"""Sorts the steps of a fault-free run into one row for each operation, and keeps only the distinct steps.
+
+A step belongs to the latest operation that began before it. Two steps of a row are the same if the same system makes
+them, to the same system, with the same name and outcome, and after a step of the same name. So a loop counts twice:
+its first pass, and all later ones. What also happens while the system is idle goes into a row of its own.
+"""
+
+from bisect import bisect_right
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from sim.explore.steps.fault_free import BACKGROUND_NS
+from sim.explore.steps.trials import Call
+from sim.steps.watcher import Step
+
+START: Final = "the start"
+BACKGROUND: Final = "background work"
+
+
+@dataclass(eq=False)
+class Place:
+    """A distinct step, with what was tried after it. `findings` are numbered from 1."""
+
+    step: Step
+    row: str
+    following: Step | None = None
+    """The next request or file call of the same caller."""
+    is_variant: bool = False
+    """Whether an earlier place of the row differs only in the step before it."""
+    planned: int = 0
+    tried: int = 0
+    failed: int = 0
+    findings: list[int] = field(default_factory=list)
+
+
+def caller_of(step: Step) -> str:
+    return step.peer if step.kind == "reply" else step.node
+
+
+def places_of(
+    steps: Sequence[Step], calls: Sequence[Call], systems: Mapping[str, str], end_ns: int
+) -> dict[str, list[Place]]:
+    """Return the rows by name. `systems` names the system of each node. Steps from `end_ns` on are left out."""
+    steps = [step for step in steps if step.t_ns < end_ns and not _only_prepares(step)]
+    keys = _keys_of(steps, systems)
+    idle_from_ns = max(end_ns - BACKGROUND_NS, calls[-1].t_ns + BACKGROUND_NS) if calls else end_ns
+    idle = {key for step, key in zip(steps, keys, strict=True) if step.t_ns >= idle_from_ns}
+    times = [call.t_ns for call in calls]
+    rows: dict[str, dict[tuple[str, ...], Place]] = {START: {}, **{call.name: {} for call in calls}, BACKGROUND: {}}
+    seen: set[tuple[str, ...]] = set()
+    waiting: dict[str, list[Place]] = {}  # by caller, the places that lack their `following`
+    for step, key in zip(steps, keys, strict=True):
+        if step.kind != "reply":
+            for place in waiting.pop(step.node, ()):
+                place.following = step
+        begun = bisect_right(times, step.t_ns)
+        if not calls:
+            row = systems[caller_of(step)]
+        elif key in idle and not begun:
+            continue  # it comes again later, where a trial can start from the snapshot
+        else:
+            row = BACKGROUND if key in idle else calls[begun - 1].name if begun else START
+        if key not in rows.setdefault(row, {}):
+            rows[row][key] = place = Place(step, row, is_variant=(row, *key[:-1]) in seen)
+            seen.add((row, *key[:-1]))
+            waiting.setdefault(caller_of(step), []).append(place)
+    return {name: list(places.values()) for name, places in rows.items() if places}
+
+
+def _only_prepares(step: Step) -> bool:
+    """A fault while a statement is prepared is the same as one before it is executed."""
+    return step.protocol == "PostgreSQL" and step.name.startswith("PREPARE ") and "TRANSACTION" not in step.name[:20]
+
+
+def _keys_of(steps: Sequence[Step], systems: Mapping[str, str]) -> list[tuple[str, ...]]:
+    """Return what identifies each step. The last part is the step before it, or for a reply that before its request."""
+    keys: list[tuple[str, ...]] = []
+    latest: dict[str, str] = {}  # by node
+    before: dict[Step | None, str] = {}
+    for step in steps:
+        caller = caller_of(step)
+        before[step] = before.get(step.request, "") if step.kind == "reply" else latest.get(caller, "")
+        keys.append((systems[step.node], systems.get(step.peer, ""), step.kind, step.name, step.outcome, before[step]))
+        latest[caller] = f"{step.name} {step.outcome}"
+    return keys

@@ -1,0 +1,193 @@
+"""Learns which rows each request leaves without faults, and compares the stores after a fault with that.
+
+The user has written no assertion, so whatever could differ for a harmless reason is left out:
+
+* a table whose number of rows differs between two fault-free runs with other seeds and another pace;
+* a table that grows or shrinks through a GET or while the system is idle, or grows when a service restarts;
+* a column that differs or changes in one of these ways;
+* columns with times, with generated ids, and with the bookkeeping of retries and locks;
+* a table that no request so far has changed, such as one of errors.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
+from itertools import pairwise
+from typing import NamedTuple
+
+from sim.programs.python.child.clients.rows import ROWS_MAX, Tables
+from sim.world.units import format_count
+
+Row = tuple[tuple[str, str], ...]
+State = dict[str, Counter[Row]]
+
+_BOOKKEEPING = re.compile(
+    r"(?i)(^|[\W_])(id|pk|seq|sequence|attempts?|tries|retry|retries|version|revision|errors?|lock|locked|lease|worker"
+    r"|heartbeat|duration|elapsed)([\W_]|$)|(?-i:[a-z]Id$)"
+)
+_TIME = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d|\d\d:\d\d:\d\d|^1\d{9}(\d{3}){0,3}(\.\d+)?$")
+_ROWS_SHOWN, _ROW_LENGTH_MAX = 3, 200
+
+
+@dataclass
+class Observation:
+    """One fault-free run. `states` and `effects` have an entry before the first request, and one after each."""
+
+    states: list[Tables] = field(default_factory=list)
+    effects: list[Counter[str]] = field(default_factory=list)
+    """The requests that external systems have carried out so far, by name."""
+    shapes: list[tuple[object, ...]] = field(default_factory=list)
+    """That of each reply."""
+    idle: Tables = field(default_factory=dict)
+    """The state after a further GET and a further wait."""
+    restarted: Tables = field(default_factory=dict)
+    """The state after the services have then restarted."""
+    problem: str = ""
+    """Why the run could not be completed."""
+
+
+class Difference(NamedTuple):
+    """`variant` is `half-done`, `lost` or `doubled`. `request` is the number of the request, counted from 1."""
+
+    variant: str
+    request: int
+    lines: tuple[str, ...]
+
+
+class Baseline:
+    """What the stores hold after each number of requests."""
+
+    def __init__(self, observations: Sequence[Observation], are_safe: Sequence[bool], ignore: Sequence[str]) -> None:
+        self.problem = next((one.problem for one in observations if one.problem), "")
+        self.observations = observations
+        self.varying: list[str] = []
+        """The tables that are left out because they vary without faults."""
+        self.unmatched = list(ignore)
+        """The entries of `ignore` that name nothing."""
+        self._columns: dict[str, list[str]] = {}
+        self._states: list[State] = []
+        if self.problem:
+            return
+        self._ignore = ignore
+        first = observations[0]
+        same = [pair for other in observations[1:] for pair in zip(first.states, other.states, strict=True)]
+        for one in observations:
+            same += [(one.states[index], one.states[index + 1]) for index, safe in enumerate(are_safe) if safe]
+            same.append((one.states[-1], one.idle))
+        restarts = [(one.idle, one.restarted) for one in observations]
+        for table in sorted({table for one in observations for state in one.states for table in state}):
+            self._learn(table, [(a.get(table, []), b.get(table, [])) for a, b in same], restarts)
+        self._states = [self._project(state) for state in first.states]
+
+    def _learn(
+        self,
+        table: str,
+        same: list[tuple[list[dict[str, str]], list[dict[str, str]]]],
+        restarts: list[tuple[Tables, Tables]],
+    ) -> None:
+        if self._is_ignored(table) or (":" in table and _BOOKKEEPING.search(table.rpartition(":")[2])):
+            return
+        # Rows that a restart loses are no noise, but a finding.
+        pairs = [(a.get(table, []), b.get(table, [])) for a, b in restarts]
+        same = same + [(before, after) for before, after in pairs if len(after) >= len(before)]
+        if any(len(a) != len(b) or len(a) > ROWS_MAX for a, b in same):
+            self.varying.append(table)
+            return
+        rows = [row for pair in same for side in pair for row in side]
+        self._columns[table] = [
+            column
+            for column in dict.fromkeys(column for row in rows for column in row)
+            if not (self._is_ignored(f"{table}.{column}") or _BOOKKEEPING.search(column))
+            if not any(_TIME.search(row.get(column, "")) for row in rows)
+            if all(Counter(row.get(column) for row in a) == Counter(row.get(column) for row in b) for a, b in same)
+        ]
+
+    def _is_ignored(self, name: str) -> bool:
+        """A pattern may leave out the system and the database."""
+        parts = name.split(".")
+        endings = [".".join(parts[start:]).lower() for start in range(len(parts))]
+        matching = [one for one in self._ignore if any(fnmatchcase(ending, one.lower()) for ending in endings)]
+        self.unmatched = [one for one in self.unmatched if one not in matching]
+        return bool(matching)
+
+    def _project(self, tables: Tables) -> State:
+        return {
+            table: Counter(tuple((name, row[name]) for name in columns if name in row) for row in tables.get(table, ()))
+            for table, columns in self._columns.items()
+        }
+
+    def changed_by(self, sent: int) -> list[str]:
+        """Return the compared tables that the first `sent` requests change."""
+        states = self._states[: sent + 1]
+        return [table for table in self._columns if any(state[table] != states[0][table] for state in states)]
+
+    def is_before(self, tables: Tables, sent: int) -> bool:
+        """Whether request number `sent`, counted from 1, has left nothing."""
+        return self._equals(self._project(tables), self._states[sent - 1], sent)
+
+    def _equals(self, found: State, expected: State, sent: int) -> bool:
+        return all(found[table] == expected[table] for table in self.changed_by(sent))
+
+    def compare(self, tables: Tables, sent: int, *, is_acknowledged: bool) -> Difference | None:
+        """Judge the stores after `sent` requests, of which all but the last were acknowledged."""
+        found, before, after = self._project(tables), self._states[sent - 1], self._states[sent]
+        if self._equals(found, after, sent) or (not is_acknowledged and self._equals(found, before, sent)):
+            return None
+        names = self.changed_by(sent)
+        has_more = any(found[name].total() > max(before[name].total(), after[name].total()) for name in names)
+        lost = {name: (before[name] & after[name]) - found[name] for name in names}
+        writers = (
+            number
+            for number, (old, new) in enumerate(pairwise(self._states[:sent]), 1)
+            if any((new[name] - old[name]) & lost[name] for name in names)
+        )
+        variant, request = "half-done", sent
+        if has_more or any(_has_doubled_number(before[name], after[name], found[name]) for name in names):
+            variant = "doubled"
+        elif self._equals(found, before, sent) or any(lost.values()):
+            variant, request = "lost", next(writers, sent)
+            before = self._states[request - 1]
+        lines = (line for name in names for line in _describe(name, before[name], after[name], found[name]))
+        return Difference(variant, request, tuple(lines))
+
+    def doubled_effects(self, effects: Counter[str], sent: int) -> Iterator[str]:
+        """Yield a line for each request that an external system has carried out more often than without faults."""
+        for name, count in effects.items():
+            usual = {one.effects[sent][name] for one in self.observations}
+            if (
+                len(usual) == 1
+                and count > (expected := usual.pop()) > 0
+                and not self._is_ignored(name.replace(": ", "."))
+            ):
+                yield f"{name} was carried out {count} times, and without faults {format_count(expected, 'time')}"
+
+
+def _has_doubled_number(before: Counter[Row], after: Counter[Row], found: Counter[Row]) -> bool:
+    """Whether a column's sum, such as that of a balance, has changed by twice as much as it should."""
+
+    def sums(rows: Counter[Row]) -> dict[str, float]:
+        totals: dict[str, float] = {}
+        for name, value in (cell for row in rows.elements() for cell in row):
+            if re.fullmatch(r"-?\d+(\.\d+)?", value):
+                totals[name] = totals.get(name, 0) + float(value)
+        return totals
+
+    old, new, actual = sums(before), sums(after), sums(found)
+    changes = {name: total - old.get(name, 0) for name, total in new.items() if total != old.get(name, 0)}
+    return any(abs(actual.get(name, 0) - new[name] - change) < 1e-9 for name, change in changes.items())
+
+
+def _describe(table: str, before: Counter[Row], after: Counter[Row], found: Counter[Row]) -> Iterator[str]:
+    if found == after:
+        yield from [f"{table}: as after the whole request"] * (before != after)
+        return
+    counts = f"{format_count(found.total(), 'row')}; {before.total():,} before the request, {after.total():,} after it"
+    yield f"{table}: {counts}"
+    for word, rows in (("missing", after - found), ("unexpected", found - after)):
+        for row in sorted(rows.elements())[:_ROWS_SHOWN]:
+            text = ", ".join(f"{name}={value}" for name, value in row if value not in ("", "NULL")) or "a row"
+            yield f"  {word}: {text if len(text) <= _ROW_LENGTH_MAX else text[:_ROW_LENGTH_MAX] + '...'}"
+        if rows.total() > _ROWS_SHOWN:
+            yield f"  and {rows.total() - _ROWS_SHOWN:,} more"

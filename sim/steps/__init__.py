@@ -1,0 +1,1 @@
+"""The steps of a running system: requests, replies and file calls. Faults wait for them, and `sim crash` lists them."""
