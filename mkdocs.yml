@@ -84,6 +84,7 @@ nav:
           - docs/reference/programs.md
           - docs/reference/servers.md
           - docs/reference/containers.md
+          - docs/reference/steps.md
           - docs/reference/crashes.md
           - docs/reference/maelstrom.md
           - docs/reference/explaining.md

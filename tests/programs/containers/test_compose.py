@@ -230,7 +230,7 @@ def test_nodes_trust_a_stub_under_its_real_name(debian, tmp_path, caller):
 
 @pytest.mark.slow
 def test_the_guide_finds_its_bug_and_its_remedy_works(project, debian, capsys):
-    page = (ROOT / "docs/containers.md").read_text()
+    page = (ROOT / "docs/containers.md").read_text().partition("## With a client of your own")[2]
     statuses = []
     for name, text, command in re.findall(r'title="(.*?)"\n(.*?)```|\$ sim (.*?)\n', page, re.DOTALL):
         if command:
