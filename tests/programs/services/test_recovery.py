@@ -304,7 +304,7 @@ def test_a_run_whose_faults_ended_before_the_first_operation_is_unknown(project)
     assert "before the first operation" in project.run(**scenario).unknown_reason
     assert project.run(**scenario, count_from="ready", duration="3s").verdict == "pass"
     late = {"workload": {"operations": [{"at": "1s", "ping": ["k"]}]}, "version": 2}
-    assert "let them come later" in project.run(**scenario | late).unknown_reason
+    assert project.run(**scenario | late).verdict == "pass"  # listed operations follow a scripted fault on purpose
 
 
 def test_a_fault_that_waits_for_output_of_the_first_start_says_which_key_allows_that(project):

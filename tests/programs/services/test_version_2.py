@@ -111,4 +111,4 @@ def test_a_run_that_never_began_is_not_said_to_have_been_ready(project, slow, ca
 def test_a_new_scenario_has_a_date_at_which_a_certificate_of_today_is_valid(project):
     assert main(["new", "fresh", "--program"]) == 0
     scenario = sim.load("fresh.yaml").scenario
-    assert (scenario.version, (scenario.date - datetime.now(UTC).date()).days) in ((2, 1), (2, 0))
+    assert (scenario.version, (scenario.date - datetime.now(UTC).date()).days) in ((3, 1), (3, 0))

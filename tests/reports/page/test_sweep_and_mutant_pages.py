@@ -102,7 +102,7 @@ def test_the_waits_between_failures_give_the_runs_to_the_first() -> None:
 def test_a_sweep_without_failures_says_how_sure_that_is() -> None:
     rows = tuple(RunSummary((), seed, "pass", as_expected=True) for seed in range(1, 301))
     page = sweep_page(Sweep(SweepSpec(load(ROOT / "scenarios/raft/calm.yaml"), range(1, 301)), rows, "serial", 1.0))
-    assert "None of 300 runs failed: with 95% confidence fewer than 0.99% of seeds do." in page
+    assert "None of 300 runs failed: with 95% confidence fewer than 0.99% of seeds fail under" in page
 
 
 def test_a_kept_sweep_and_printed_mutants_become_pages(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
