@@ -107,7 +107,7 @@ class Supervised(Actor):
         self._started_at = self.clock.elapsed()
         health = self.machine.health
         health.awaited_sign = self.awaited_sign
-        if self.is_job and health.has_succeeded:
+        if self.is_job and health.has_succeeded and self.machine.ready:
             self.has_ended = True
         elif health.backs_off and health.failures_alike > 2:
             self.timer(self.start_when_ready).reset(self._back_off_ns())
@@ -139,8 +139,12 @@ class Supervised(Actor):
         if self.awaited_servers():
             self.timer(self.start_when_ready).reset(_READY_POLL_INTERVAL)
             return
-        self.has_started, self.started_ns, self._first_printed = True, world.now, len(world.printed)
         self.machine.health.has_started = True
+        if self.is_job and self.machine.health.has_succeeded:  # before the run; its dependents still wait their turn
+            self.has_ended = True
+            self._become_ready()
+            return
+        self.has_started, self.started_ns, self._first_printed = True, world.now, len(world.printed)
         if not self.awaited_sign:
             self._become_ready()
         self._start()

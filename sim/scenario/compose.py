@@ -4,6 +4,7 @@ import os
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
+from copy import deepcopy
 from itertools import count
 from typing import Any
 
@@ -57,8 +58,8 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
         expected = "expected a mapping such as {web: {parameters: {environment: {DEBUG: 1}}}}"
         raise ScenarioErrors([problem(expected, "systems")])
     try:
-        one_offs = _add_one_offs(project, entry)
-    except ValueError as error:
+        one_offs = _add_one_offs(project, entry, files)
+    except (ValueError, Unavailable) as error:
         raise ScenarioErrors([problem(str(error), "compose", "run")]) from None
     named = [(name, "compose", "without") for name in entry.without]
     named += [(name, "systems", name) for name, own in given.items() if "model" not in own]
@@ -95,16 +96,22 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
     return (*(f"Compose says: {line}" for line in project.warnings), *[f"without effect in {unused}"] * bool(unused))
 
 
-def _add_one_offs(project: Project, entry: ComposeEntry) -> dict[str, str]:
+def _add_one_offs(project: Project, entry: ComposeEntry, files: Sequence[str]) -> dict[str, str]:
     """Add the jobs of `compose.run` to the project, and return the service of each. Raise ValueError."""
     known, added = project.model.get("services") or {}, dict[str, str]()
+    definitions = deepcopy(known)
     for line in entry.run:
         origin, *command = shlex.split(line) or [""]
-        if origin not in known:
-            hint = did_you_mean(origin, tuple(known))
+        if origin not in definitions:  # `docker compose run` enables the profile of its service
+            every_profile = read_project(files, ["*"]).model
+            definitions = every_profile["services"] | definitions
+            for kind in ("secrets", "configs"):
+                project.model[kind] = every_profile.get(kind, {}) | project.model.get(kind, {})
+        if origin not in definitions:
+            hint = did_you_mean(origin, tuple(definitions))
             raise ValueError(f"expected a service and its command, without options, found {origin!r}{hint}")
         name = next(name for number in count(1) if (name := f"{origin}-run" + f"-{number}" * (number > 1)) not in known)
-        add_one_off(project, name, [origin, *command], earlier=next(reversed(added), ""))
+        add_one_off(project, name, [origin, *command], definitions)
         added[name] = origin
     return added
 

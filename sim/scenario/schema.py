@@ -88,7 +88,7 @@ class ComposeEntry(Section):
     run: Names = ()
     """What follows `docker compose run` before `up`, as in `web alembic upgrade head`: one line, or a list of lines.
 
-    Each becomes a job, `web-run`, `web-run-2` and so on. They run in turn, and the service waits for them.
+    Each becomes a job, `web-run`, `web-run-2` and so on. They run in turn, before all that they do not depend on.
     """
 
     @pydantic.model_validator(mode="before")

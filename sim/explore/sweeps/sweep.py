@@ -23,6 +23,7 @@ from sim.explore.sweeps.spec import SweepSpec, SweepTasks
 from sim.explore.workers.dispatch import check_worker_code, dispatch
 from sim.explore.workers.pool import PoolError, WorkerPool, open_pool
 from sim.explore.workers.worker import WorkerTask, new_campaign, run_task
+from sim.scenario.deployment import may_share_boot
 from sim.scenario.episodes import SEEDS_A_BOOT, shares_boot
 from sim.scenario.loader import load_text
 
@@ -221,7 +222,8 @@ class SweepRunner:
         """Seeds that share a boot fail together, so they count as one."""
         spec = self._spec
         is_shared = any(shares_boot(spec.loaded.scenario, seed) for seed in spec.seeds[:_BROKEN_SEEDS])
-        count = 1 + (_BROKEN_SEEDS - 1) * (SEEDS_A_BOOT if is_shared else 1)
+        per_boot = spec.loaded.scenario.seeds_per_boot if may_share_boot(spec.loaded.scenario) else 1
+        count = 1 + (_BROKEN_SEEDS - 1) * (SEEDS_A_BOOT if is_shared else per_boot)
         seeds = spec.seeds[:count]
         rows = (self._rows.get((point, seed)) for point in spec.points for seed in seeds)
         if len(seeds) == count and all(row and row.cannot_run for row in rows):

@@ -156,16 +156,30 @@ def is_awaited_job(project: Project, name: str, running: Collection[str]) -> boo
     return any(need.get("condition") == _COMPLETED for need in needs)
 
 
-def add_one_off(project: Project, name: str, words: Sequence[str], earlier: str) -> None:
-    """Add `docker compose run SERVICE COMMAND...` as a service, for whose completion SERVICE waits."""
+def dependencies_of(services: Mapping[str, Json], name: str) -> list[str]:
+    """Return the services on which `name` depends, directly or not."""
+    found = [name]
+    for service in found:  # it grows
+        found += [other for other in services.get(service, {}).get("depends_on", ()) if other not in found]
+    return found[1:]
+
+
+def add_one_off(project: Project, name: str, words: Sequence[str], definitions: Mapping[str, Json]) -> None:
+    """Add `docker compose run SERVICE COMMAND...` as a service. `definitions` also has the services of other profiles.
+
+    As before `docker compose up`, only its own dependencies have started by then. All other services wait for it.
+    """
     services, (origin, *command) = project.model["services"], words
-    own = {key: value for key, value in deepcopy(services[origin]).items() if key not in _NOT_FOR_ONE_OFFS}
+    own = {key: value for key, value in deepcopy(definitions[origin]).items() if key not in _NOT_FOR_ONE_OFFS}
     own.setdefault("image", f"{project.model['name']}-{origin}")
+    for needed in dependencies_of(definitions, origin):
+        services.setdefault(needed, deepcopy(definitions[needed]))
     wait = {"condition": _COMPLETED, "required": True}
+    earlier = [other for other, service in services.items() if "x-origin" in service]
     services[name] = own | {"x-origin": origin} | ({"command": command} if command else {})
-    if earlier:
-        services[name].setdefault("depends_on", {})[earlier] = wait
-    services[origin].setdefault("depends_on", {})[name] = wait
+    services[name]["depends_on"] = own.get("depends_on", {}) | dict.fromkeys(earlier[-1:], wait)
+    for later in services.keys() - {name, *dependencies_of(services, name)}:
+        services[later].setdefault("depends_on", {})[name] = wait
 
 
 class Service:
@@ -303,7 +317,12 @@ class Service:
             if problem := self._why_unmountable(kind, source, target):
                 if ("binds" if kind == "bind" else "volumes") not in given:
                     self._refuse("volumes", problem, is_own=kind != "volume" or not self._sharers(source))
-            elif kind == "volume" and (filler := self._filler(source)) and filler[0] != self._name:
+            elif (
+                kind == "volume"
+                and "volumes" not in given
+                and (filler := self._filler(source))
+                and filler[0] != self._name
+            ):
                 path = os.path.join(filler[1]["target"], mount.get("volume", {}).get("subpath", ""))
                 bind = {"target": target, "from_job": f"{filler[0]}:{path}", "read_only": bool(mount.get("read_only"))}
                 lists["binds"].append(bind)
@@ -341,7 +360,7 @@ class Service:
         """
         mounts = self._mounts_of(source)
         jobs = [(name, mount) for name, mount in mounts if name in self._jobs and not mount.get("read_only")]
-        jobs.sort(key=lambda job: len(self._awaited_by(job[0])))
+        jobs.sort(key=lambda job: len(dependencies_of(self._others, job[0])))
         names = [name for name, _ in jobs]
         rest = [(name, mount) for name, mount in mounts if name not in names]
         is_sole = sum(replicas_of(self._others[name]) for name, _ in rest) == 1
@@ -350,19 +369,12 @@ class Service:
             or any(
                 replicas_of(self._others[name]) > 1 or mount.get("volume", {}).get("subpath") for name, mount in jobs
             )
-            or not all(first in self._awaited_by(second) for first, second in pairwise(names))
+            or not all(first in dependencies_of(self._others, second) for first, second in pairwise(names))
             or not (is_sole or all(mount.get("read_only") for _, mount in rest))
-            or any(name in self._awaited_by(names[-1]) for name, _ in rest)
+            or any(name in dependencies_of(self._others, names[-1]) for name, _ in rest)
         ):
             return None
         return jobs[max(names.index(self._name) - 1, 0) if self._name in names else -1]
-
-    def _awaited_by(self, name: str) -> list[str]:
-        """Return the services on which one depends, directly or not."""
-        found = [name]
-        for service in found:  # it grows
-            found += [other for other in self._others.get(service, {}).get("depends_on", ()) if other not in found]
-        return found[1:]
 
     def _why_unmountable(self, kind: str, source: str, target: str) -> str:
         if kind not in ("volume", "bind", "tmpfs"):

@@ -74,6 +74,8 @@ class Machine:
         """The id of the latest process."""
         programs = self.world.setting.programs
         self.addresses = Addresses(self.world.nodes, programs.aliases, chain(*programs.https.values()))
+        self._addresses_used: dict[str, str] = {}
+        """By node, where datagrams were last sent. A stub has two addresses, and answers from that one."""
         self.name_servers: tuple[Address, ...] = ((NAME_SERVER, name_server.PORT),)
         self.address = self.addresses.address_of(node.name)
         self._wire = Wire(node)
@@ -230,7 +232,7 @@ class Machine:
     def _hosts_of(self, source: str, message: Message) -> tuple[str, str]:
         """Return the source and the destination address of a packet that has arrived."""
         if source != self.node.name:
-            return self.addresses.address_of(source), self.address
+            return self._addresses_used.get(source) or self.addresses.address_of(source), self.address
         _, source_host, host = self._local_hosts.pop(id(message), (message, LOOPBACK, LOOPBACK))
         return source_host, host
 
@@ -573,6 +575,7 @@ class Machine:
                 answer = partial(self._answer_lookup, data, source, destination)
                 self.world.at(self.world.now + name_server.REPLY_DELAY, answer)
         elif to is not None:
+            self._addresses_used[to] = host
             self._send_between(to, Datagram(port, source_port, to_payload(data)), source_host, host)
 
     def _answer_lookup(self, query: bytes, asker: Address, server: Address) -> None:

@@ -333,6 +333,15 @@ volumes: {data: {}}"""
         project(text, compose={**compose, "run": "wep migrate"})
 
 
+def test_compose_run_takes_a_service_of_a_profile_and_precedes_all_that_it_does_not_need(project):
+    text = """
+  db: {image: app, command: ["echo db; sleep 999"]}
+  worker: {image: app, command: ["echo worker; sleep 999"]}
+  migrate: {image: app, profiles: [tools], command: ["sleep 1; echo migrated"], depends_on: [db]}"""
+    result = run(project(text, compose={"files": "compose.yaml", "run": "migrate"}))
+    assert lines(result) == ["db", "migrated", "worker"]
+
+
 def test_a_new_scenario_leaves_out_test_runners_and_what_cannot_run(project, capsys):
     project(
         """

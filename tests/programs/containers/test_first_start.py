@@ -269,3 +269,41 @@ def test_processes_share_one_first_start_and_the_cache_can_move(tmp_path):
     shutil.rmtree(tmp_path / "one")
     words += start("two").communicate()[0].split()
     assert (len(words), words.count(b"simulated"), len(set(words))) == (5, 1, 2)
+
+
+def test_a_job_that_has_run_still_holds_its_dependents_until_its_own_dependencies_are_ready(tmp_path):
+    systems = {
+        "db": store(always="sleep 2"),
+        "migrate": container(":", job=True, depends_on=["db"]),
+        "web": container("echo web; sleep 99", depends_on=["migrate"]),
+    }
+    assert in_run(run(project(tmp_path, systems)))[1:] == ["up", "web"]
+
+
+def test_the_first_start_has_the_scenarios_date_and_the_run_follows_it(tmp_path):
+    printed = lines(run(project(tmp_path, {"db": store(always=": > /v/now; stat -c %y /v/now")}, date="2030-01-01")))
+    assert [line[:16] for line in printed if line.startswith("2030-")] == ["2030-01-01 00:00", "2030-01-01 00:01"]
+
+
+def test_no_boot_repeats_the_random_bytes_of_the_first_start(tmp_path):
+    always = "read -r id < /proc/sys/kernel/random/boot_id; echo $id"
+    first, now, _ = in_run(run(project(tmp_path, {"db": store(always=always)}, boot_seed=0)))
+    assert first != now
+
+
+def test_a_file_that_only_the_first_start_has_read_counts_for_a_replay(tmp_path):
+    (tmp_path / "init").mkdir()
+    (tmp_path / "init/1.sql").write_text("")
+    result = run(project(tmp_path, {"db": store("cat /i/1.sql", binds=["init:/i:ro"])}))
+    assert result.host_files["/i/1.sql"] == str(tmp_path / "init/1.sql")
+
+
+def test_an_entry_that_names_a_file_outside_its_binds_is_made_again(tmp_path, simulated):
+    (tmp_path / "init").mkdir()
+    run(loaded := project(tmp_path, {"db": store("ls /i", binds=["init:/i:ro"])}))
+    (file,) = entries(tmp_path)
+    entry = cache._load(file)
+    entry.outcome.inputs.append(cache.Input((0, "/../s.yaml"), [], cache.version_of(str(tmp_path / "s.yaml"), ())))
+    cache._store(file, entry, 1 << 30)
+    run(loaded)
+    assert len(simulated) == 2

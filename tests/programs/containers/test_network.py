@@ -54,3 +54,16 @@ def test_ping_is_answered_unless_the_peer_is_down(debian, tmp_path, kind, user, 
 def test_another_raw_socket_is_a_reported_refusal(debian, tmp_path):
     result = beside_a_server(tmp_path, "import socket; socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_TCP)")
     assert any("a raw socket other than that of ping is not simulated" in note for note in result.notes)
+
+
+def test_a_stub_answers_a_datagram_from_its_public_address(debian, tmp_path):
+    code = """import socket
+ping = socket.socket(socket.AF_INET, socket.SOCK_DGRAM, socket.IPPROTO_ICMP)
+ping.sendto(b"\\10" + bytes(7), ("api.example.com", 0))
+print(ping.recvfrom(99)[1][0], flush=True)"""
+    parameters = {"container": "debian", "supervisor": "never"}
+    systems = {
+        "stub": {"model": "program", "https": "api.example.com", "parameters": parameters | {"command": "sleep 999"}},
+        "app": {"model": "program", "parameters": parameters | {"command": ["python3", "-S", "-c", code]}},
+    }
+    assert lines(run(scenario(tmp_path, systems=systems, duration="2s"))) == ["11.0.0.1"]

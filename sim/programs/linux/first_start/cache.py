@@ -50,6 +50,7 @@ class Outcome(msgspec.Struct):
     unfit: dict[str, str] = {}
     printed: list[tuple[str, str]] = []
     notes: dict[str, str] = {}
+    took_ns: int = 0
 
 
 class Entry(NamedTuple):
@@ -149,10 +150,20 @@ def _load(file: Path) -> Entry | None:
     try:
         with zipfile.ZipFile(file) as archive:  # it verifies each member's checksum
             outcome = msgspec.convert(json.loads(archive.read(_OUTCOME)), Outcome)
+            if any(".." in path.split("/") for path in _host_paths(outcome)):
+                return None
             names = {inode.content for disk in outcome.disks.values() for inode in disk.inodes}
             return Entry(outcome, {name: archive.read(name) for name in names})
     except (OSError, zipfile.BadZipFile, zlib.error, EOFError, KeyError, ValueError, RuntimeError):
         return None
+
+
+def _host_paths(outcome: Outcome) -> Iterator[str]:
+    """Yield the entry's paths below binds and layers, with ".." in place of one that does not begin there."""
+    originals = [inode.original for disk in outcome.disks.values() for inode in disk.inodes if inode.original]
+    places = [read.place for read in outcome.inputs] + [below.on_host[0] for below in originals if below.on_host]
+    yield from (rest if rest[:1] in ("", "/") else ".." for _, rest in places)
+    yield from (".." if os.path.isabs(below.in_layers) else below.in_layers for below in originals)
 
 
 def _store(file: Path, entry: Entry, limit_bytes: int) -> None:

@@ -17,16 +17,19 @@ from sim.programs.linux.command import CHANGED_BY_RUNS, find_source
 from sim.programs.linux.container import ContainerNode
 from sim.programs.linux.first_start import cache, disks
 from sim.programs.linux.fs.image import simulator_version
+from sim.programs.linux.host_limits import host_limits
 from sim.programs.linux.linux_machine import LinuxMachine
 from sim.programs.linux.x86_64.tracee import lacks_features
 from sim.programs.startup import POLL_INTERVAL, back_off, has_ended, never_ready
 from sim.world.disk.calls import FileCall
 from sim.world.message import Emitted, Event
+from sim.world.node import Node
 from sim.world.units import SECOND, format_ns
 from sim.world.world import Setting, World
 
-_HEAD_START_MIN = 3600 * SECOND
-"""How much earlier than the run the first start begins, by the nodes' clocks."""
+_SEED = 2**63
+"""No run has this seed, so no run draws the same random bytes as the first start, such as the same keys."""
+_MINUTE = 60 * SECOND
 _QUIET, _QUIET_WAIT_MAX = 2 * SECOND, 10 * SECOND
 """A health check may pass while an entrypoint is still at work, so the files must have stopped changing too."""
 _SIGNAL_INTERVAL, _STOP_WAIT_MAX = 10 * SECOND, 60 * SECOND
@@ -51,7 +54,7 @@ def initialise(world: World, held_systems: Collection[str], limit_ns: int, event
     while chosen := _chosen(world, containers, {*held_systems, *unfit}):
         sources = [source for actor in chosen.values() for source in _sources(actor)]
         make = partial(_simulate, world, chosen, sources, limit_ns, events_max)
-        entry = cache.cached(_key(world, chosen, sources, limit_ns), sources, make)
+        entry = cache.cached(_key(world, chosen, sources, (limit_ns, events_max)), sources, make)
         if not entry.outcome.unfit:
             _restore(world, chosen, entry)
             break
@@ -86,7 +89,15 @@ def _sources(actor: ContainerNode) -> list[str]:
     return [os.path.realpath(find_source(bind.source, actor._folders)) for bind in actor._options.binds if bind.source]
 
 
-def _key(world: World, chosen: Containers, sources: Sequence[str], limit_ns: int) -> str:
+def _hosts(world: World) -> list[Node]:
+    """Return the nodes up to the last server. Later clients change no server's address, so they need not count."""
+    nodes = [*world.nodes.values()]
+    while nodes[-1].is_client:
+        nodes.pop()
+    return nodes
+
+
+def _key(world: World, chosen: Containers, sources: Sequence[str], limits: tuple[int, int]) -> str:
     """Hash all that `_simulate` takes from its arguments. The nodes' order decides their addresses."""
     commands = {}
     for name, actor in chosen.items():
@@ -94,10 +105,11 @@ def _key(world: World, chosen: Containers, sources: Sequence[str], limit_ns: int
             actor._options, binds=[bind._replace(source=bind.source and "*") for bind in actor._options.binds]
         )
         commands[name] = replace(actor._command, container=actor._container.id, container_options=options)
-    nodes = [(name, node.system, node.is_client) for name, node in world.nodes.items()]
+    nodes = [(node.name, node.system, node.is_client) for node in _hosts(world)]
     bound = [cache.version_of(source, CHANGED_BY_RUNS) for source in sources]
     nesting = [disks.place_of(source, sources) for source in sources]
-    facts = (simulator_version(), lacks_features(), world.setting.programs, limit_ns, nodes, commands, bound, nesting)
+    host = (simulator_version(), lacks_features(), host_limits())
+    facts = (host, world.setting.programs, limits, nodes, commands, bound, nesting)
     return hashlib.sha256(ascii(facts).encode()).hexdigest()[:40]
 
 
@@ -108,9 +120,16 @@ def _restore(world: World, chosen: Containers, entry: cache.Entry) -> None:
         node.machine = machine = LinuxMachine(node)
         disks.restore(outcome.disks[name], machine, actor._container, sources, entry.contents)
         if actor.is_job:
-            machine.ready = machine.health.has_started = machine.health.has_worked = machine.health.has_succeeded = True
+            machine.health.has_worked = machine.health.has_succeeded = True
         world.host_files[f"the image {actor._command.container}"] = str(actor._container.file)
         world.record_event(node, Initialised(hashlib.sha256(cache.to_json(outcome.disks[name])).hexdigest()[:32]))
+    targets = [bind.target for actor in chosen.values() for bind in actor._options.binds if bind.source]
+    world.host_files |= {
+        targets[index] + rest: sources[index] + rest for index, rest in (read.place for read in outcome.inputs)
+    }
+    programs = world.setting.programs
+    pause_ns = (outcome.took_ns // _MINUTE + 1) * _MINUTE  # no clock goes back from the first start to the run
+    world.setting = replace(world.setting, programs=replace(programs, boot_unix_ns=programs.boot_unix_ns + pause_ns))
     world.printed += [(0, name, line) for name, line in outcome.printed]
     world.notes |= outcome.notes
     systems = ", ".join(dict.fromkeys(world.nodes[name].system for name in chosen))
@@ -118,11 +137,9 @@ def _restore(world: World, chosen: Containers, entry: cache.Entry) -> None:
 
 
 def _simulate(run: World, chosen: Containers, sources: Sequence[str], limit_ns: int, events_max: int) -> cache.Entry:
-    programs = run.setting.programs
-    head_start_ns = max(_HEAD_START_MIN, 2 * limit_ns)
-    world = World(0, Setting(programs=replace(programs, boot_unix_ns=programs.boot_unix_ns - head_start_ns)))
-    for name, node in run.nodes.items():
-        world.add(name, node._factory, system=node.system, is_client=node.is_client)
+    world = World(_SEED, Setting(programs=run.setting.programs))
+    for node in _hosts(run):
+        world.add(node.name, node._factory, system=node.system, is_client=node.is_client)
     outcome, contents = cache.Outcome([]), dict[str, bytes]()
     with closing(world):
         first_start = _FirstStart(world, [*chosen], events_max)
@@ -130,6 +147,7 @@ def _simulate(run: World, chosen: Containers, sources: Sequence[str], limit_ns: 
         outcome.printed = [(name, line) for _, name, line in world.printed]  # without the complaints of a shutdown
         outcome.notes = {subject: text for subject, text in world.notes.items() if subject != "binaries"}
         first_start.stop()
+        outcome.took_ns = world.now
     for machine in first_start.machines():
         for path, hidden in machine.lower.host_paths.items() if machine.lower else ():
             outcome.inputs.append(cache.Input(disks.place_of(path, sources), [*hidden], cache.version_of(path, hidden)))
@@ -199,7 +217,7 @@ class _FirstStart:
             self._step()
 
     def stop(self) -> None:
-        """Stop each server after those that depend on it. Then see whether the work of the jobs is on a disk."""
+        """Stop each server after those that depend on it. Then see whether what they sent each other is on a disk."""
         actors = {node.name: node.actor for node in self._nodes if isinstance(node.actor, ContainerNode)}
         for node in () if self.unfit else self._nodes:
             if node.name not in actors or not (actors[node.name].is_running or actors[node.name].is_job):
@@ -209,10 +227,10 @@ class _FirstStart:
             needed = {system for actor in running.values() for system in (*actor._depends_on, *actor._starts_after)}
             free = [name for name in running if self._world.nodes[name].system not in needed]
             self._stop_together([running.pop(name) for name in free or [*running]])
-        for job in () if self.unfit else (actor for actor in actors.values() if actor.is_job):
-            for peer, since_ns in self._contacted_ns.get(job.name, {}).items():
+        for name in () if self.unfit else actors:
+            for peer, since_ns in self._contacted_ns.get(name, {}).items():
                 if self._synced_ns.get(peer, -1) < since_ns:
-                    self._exclude(job.name, f"{peer} syncs no file after this job has contacted it")
+                    self._exclude(name, f"{peer} syncs no file after {name} has contacted it")
 
     def _stop_together(self, actors: Sequence[ContainerNode]) -> None:
         """An entrypoint that is still at work ignores the signal, or dies of it."""
