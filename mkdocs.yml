@@ -108,6 +108,7 @@ nav:
       - Four failures: docs/failures.md
       - Published figures: docs/published.md
   - Findings:
+      - Overview: docs/findings.md
       - Raft libraries: docs/findings/raft.md
       - Job queues: docs/findings/queues.md
       - Servers: docs/findings/servers.md

@@ -20,7 +20,7 @@ Run one with `sim run scenarios/raft/calm.yaml`. That works in any folder once S
 | `<model>/` | the model without planted bugs. A `swarm` draws a mix of faults for each seed |
 | `<model>/mutants/` | scenarios that plant a bug or were written only to expose one, if the model has any |
 | `known_bugs/` | bugs of models and of real libraries, each with a seed that shows it |
-| `findings/` | bugs that were found in current releases of servers and libraries |
+| `findings/` | [failures in servers and libraries](../docs/findings.md); those in `plain/` need no simulator |
 | `servers/`, `services/`, `stores/`, `maelstrom/` | real programs as nodes |
 
 The column *expects* is empty where a scenario must pass."""

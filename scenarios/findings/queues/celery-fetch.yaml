@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
 # Celery loses a task, despite late acknowledgements, if an idle worker loses power just before the task is sent.
+# This is known, and breaks no promise of Celery.
 # Needs `make findings-queues`.
 version: 2
 name: celery-fetch

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
-# A server of hashicorp/raft that has missed the addition of another never votes for it. All three run, and none leads.
-# n2 dies as the leader n1 gives n3 a vote. Then n1 removes itself.
+# A voter of hashicorp/raft misses two membership changes, and refuses to vote for the server that was added.
+# All three servers run, and none is elected. n2 crashes as the leader n1 makes n3 a voter. Then n1 removes itself.
 # Source: docs/findings/raft.md. `make findings-raft` builds the servers.
 version: 2
 name: hashicorp-unknown-candidate

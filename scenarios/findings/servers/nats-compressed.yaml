@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../schema.json
 # NATS 2.15.3 is killed when it has compressed a full block, and the next one is still empty. It then appends
 # records to the compressed block, and after one more kill it never loads the stream again.
-# `make findings-servers` gets this version.
+# By its source, NATS 2.15.4 fixes this. `make findings-servers` gets 2.15.3.
 # Passes with: --set 'faults.0.after={call: write, file: "*/2.blk"}' --set expect=pass
 version: 2
 name: nats-compressed

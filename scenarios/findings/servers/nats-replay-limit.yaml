@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
-# One server of three is killed. NATS 2.15.3 replays old messages under a newer limit, and so drops acknowledged ones.
+# Three servers run with `sync_interval: always`, and one is killed.
+# NATS 2.15.3 replays old messages under a newer limit, and so drops acknowledged ones.
 # `make findings-servers` gets this version.
 # Passes with: --set 'systems.log.parameters.options={}' --set expect=pass
 version: 2

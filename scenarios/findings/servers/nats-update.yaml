@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
 # NATS 2.15.3 is killed between writing a stream's new settings and their checksum. It no longer loads the stream.
-# `make findings-servers` gets this version.
+# By its source, NATS 2.15.4 fixes this. `make findings-servers` gets 2.15.3.
 # Passes with: --set 'faults.0.after.file=jetstream/*/meta.sum' --set expect=pass
 version: 2
 name: nats-update
