@@ -1,10 +1,11 @@
-"""What `sim new --compose` writes: a short scenario that refers to a Compose file, and a client to fill in."""
+"""What `sim new --compose` writes: a short scenario that refers to a Compose file, and its workload."""
 
 import json
 import os
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from sim.commands.usage import UsageError
 from sim.programs.containers.compose import Json, Project, Service, is_awaited_job, read_project, replicas_of
@@ -22,6 +23,10 @@ compose: {compose}
 _WITH_CLIENT = """systems:{others}
   {service}: {{parameters: {{client: "{name}_client:Client"}}}}
 workload: {{system: {service}, clients: 2, rate: 5/s, timeout: 3s}}
+"""
+_WITH_REQUESTS = """workload:
+  system: {service}{others}
+  requests: {requests}
 """
 _WITH_TEMPLATES = "tests: {{spare: {services}}} # runs the images' test templates; faults spare these services\n"
 _TAIL = "nemesis: auto # each seed draws its own crashes, partitions, and faults of links, clocks and disks\n"
@@ -58,7 +63,16 @@ class Client:
 '''
 
 
-def files_for(compose: str, name: str | None, folder: Path, date: str) -> tuple[str, dict[Path, str]]:
+class Recorded(NamedTuple):
+    """A workload of recorded requests. Without a `file`, it is NAME.http. `port` is where they go on this machine."""
+
+    file: str | None
+    port: int | None
+
+
+def files_for(
+    compose: str, name: str | None, folder: Path, date: str, recorded: Recorded | None = None
+) -> tuple[str, dict[Path, str]]:
     """Return the scenario's name, which by default is the project's, and the texts to write."""
     if not os.path.isfile(compose):
         raise UsageError(f"{compose}: there is no such file; expected a Compose file")
@@ -80,11 +94,13 @@ def files_for(compose: str, name: str | None, folder: Path, date: str) -> tuple[
         entry = f"\n  files: [{entry}]\n  without:{lines}"
     head = _HEAD.format(name=name, date=date, compose=entry).replace(" \n", "\n")
     ports = {key: _ports(one) for key, one in services.items()}
-    if testers:
+    if testers and recorded is None:
         spared = [key for key in testers if not ports[key] and len(testers) < len(services)]
         return name, {folder / f"{name}.yaml": head + _WITH_TEMPLATES.format(services=json.dumps(spared)) + _TAIL}
     needed = _needed(services)
     front = max(services, key=lambda key: (bool(ports[key]), key not in needed, "build" in services[key]))
+    if recorded is not None:
+        return name, {folder / f"{name}.yaml": head + _with_requests(services, front, name, recorded)}
     others = ", ".join(key for key in services if ports[key] and key != front)
     remark = others and f" # the client could also aim at: {others}"
     return name, {
@@ -93,6 +109,23 @@ def files_for(compose: str, name: str | None, folder: Path, date: str) -> tuple[
             service=json.dumps(front), host=front, port=[*ports[front], 80][0]
         ),
     }
+
+
+def _with_requests(services: Mapping[str, Json], front: str, name: str, recorded: Recorded) -> str:
+    """The requests go to the service that publishes their port, or else to `front`."""
+    requests, remark = _word(recorded.file or f"{name}.http"), ""
+    publishers = [
+        (key, port["target"])
+        for key, service in services.items()
+        for port in service.get("ports", ())
+        if recorded.port and str(port.get("published")) == str(recorded.port)
+    ]
+    if publishers:
+        front, target = publishers[0]
+        requests = f"{{file: {requests}, port: {target}}}"
+    elif others := ", ".join(key for key, service in services.items() if _ports(service) and key != front):
+        remark = f" # the requests could also go to: {others}"
+    return _WITH_REQUESTS.format(service=_word(front), others=remark, requests=requests)
 
 
 def _needed(services: Mapping[str, Json]) -> set[str]:

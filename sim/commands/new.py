@@ -1,13 +1,15 @@
-"""`sim new NAME`: create a small working model and a scenario for it from templates."""
+"""`sim new`: create a model, a program or a scenario from templates, or requests from an OpenAPI document."""
 
 import argparse
 import importlib.util
 import keyword
 import os
+import re
 import shlex
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from sim.commands.program_templates import PROGRAM_SCENARIO, PROGRAM_TEMPLATE
 from sim.commands.service_templates import SERVICE_FILES, SERVICE_LIBRARIES
@@ -29,6 +31,17 @@ def options(parser: argparse.ArgumentParser) -> None:
     kind.add_argument("--program", action="store_true", help="write a small real program and its client instead")
     kind.add_argument("--service", action="store_true", help="write a web service on PostgreSQL, a client and a test")
     kind.add_argument("--compose", metavar="FILE", help="write a scenario for this Compose file; NAME is optional")
+    workload = parser.add_mutually_exclusive_group()
+    workload.add_argument(
+        "--openapi",
+        metavar="DOCUMENT",
+        help="write a .http file with a request for each operation; with --compose, it is the workload",
+    )
+    workload.add_argument(
+        "--requests",
+        metavar="RECORDING",
+        help="with --compose: the workload is this HAR file, .http file or curl script",
+    )
     parser.add_argument(
         "-o",
         "--output",
@@ -43,9 +56,15 @@ def execute(arguments: argparse.Namespace) -> int:
     """Write NAME.py, NAME.yaml and what else the template has. Never overwrite an existing file."""
     name, tomorrow = arguments.name, str(datetime.now(UTC).date() + timedelta(days=1))
     if arguments.compose is not None:
-        return _for_compose(arguments.compose, name, Path(arguments.folder or "scenarios"), tomorrow)
+        return _for_compose(arguments, Path(arguments.folder or "scenarios"), tomorrow)
+    if arguments.requests is not None:
+        raise UsageError(
+            "--requests needs --compose FILE; in a scenario of your own, write `workload: {requests: FILE}`"
+        )
+    if arguments.openapi is not None:
+        return _for_openapi(arguments, Path(arguments.folder or "."))
     if name is None:
-        raise UsageError("expected a NAME such as my_protocol, or --compose FILE")
+        raise UsageError("expected a NAME such as my_protocol, --compose FILE or --openapi DOCUMENT")
     folder = Path(arguments.folder or ".")
     model, scenario = MODEL_TEMPLATE, SCENARIO_TEMPLATE
     if arguments.program:
@@ -68,23 +87,78 @@ def execute(arguments: argparse.Namespace) -> int:
     return status.PASS
 
 
-def _for_compose(file: str, name: str | None, folder: Path, date: str) -> int:
-    """Write the files even if the project cannot run yet, since the scenario is where a service is left out."""
-    from sim.commands.compose_template import files_for
+def _for_openapi(arguments: argparse.Namespace, folder: Path) -> int:
+    if arguments.program or arguments.service:
+        raise UsageError("--openapi goes alone or with --compose, not with --program or --service")
+    text, notes = _requests_from(arguments.openapi)
+    name = arguments.name or "requests"
+    path = folder / f"{name}.http"
+    _check_free(name, [path])
+    _write(folder, {path: text})
+    _print_notes(f"{path}: {note}" for note in notes)
+    print(f"  Use it  workload: {{requests: {path.name}}}   in a scenario beside it, then sim crash SCENARIO --for 10m")
+    return status.PASS
 
-    name, texts = files_for(file, name, folder, date)
-    _check_free(f"{name}_client", texts)
+
+def _requests_from(document: str) -> tuple[str, list[str]]:
+    """Return the text of a .http file, and notes on it."""
+    if importlib.util.find_spec("hypothesis_jsonschema") is None:
+        raise UsageError("--openapi needs the library hypothesis-jsonschema: pip install 'seedstorm[openapi]'")
+    from sim.commands.openapi.document import Document
+    from sim.commands.openapi.writer import requests_for
+
+    return requests_for(Document(document))
+
+
+def _for_compose(arguments: argparse.Namespace, folder: Path, date: str) -> int:
+    """Write the files even if the project cannot run yet, since the scenario is where a service is left out."""
+    from sim.commands.compose_template import Recorded, files_for
+
+    recorded, text, notes = None, "", list[str]()
+    if arguments.openapi is not None:
+        text, notes = _requests_from(arguments.openapi)
+        port = re.search(r"(?m)^@base = http://localhost:(\d+)", text)
+        recorded = Recorded(None, int(port[1]) if port else None)
+    elif arguments.requests is not None:
+        port_number, notes = _inspect(arguments.requests)
+        recorded = Recorded(os.path.relpath(arguments.requests, folder), port_number)
+    name, texts = files_for(arguments.compose, arguments.name, folder, date, recorded)
+    if text:
+        path = folder / f"{name}.http"
+        texts[path], notes = text, [f"{path}: {note}" for note in notes]
+    _check_free(name if recorded else f"{name}_client", texts)
     _write(folder, texts)
+    _print_notes(notes)
     scenario = folder / f"{name}.yaml"
     try:
         loaded = load(scenario)
     except ScenarioErrors as error:
         raise UsageError(f"it cannot run yet:\n{error}") from None
-    left_out = ", ".join(loaded.scenario.compose.without if loaded.scenario.compose else ())
-    for note in (*[f"left out: {left_out}; the scenario says why"] * bool(left_out), *loaded.notes):
-        print(f"  note    {note}")
-    print(f"  Run it  sim sweep {shlex.quote(str(scenario))} --for 10m")
+    if loaded.scenario.compose and loaded.scenario.compose.without:
+        _print_notes([f"left out: {', '.join(loaded.scenario.compose.without)}; the scenario says why"])
+    _print_notes(loaded.notes)
+    print(f"  Run it  sim {'crash' if recorded else 'sweep'} {shlex.quote(str(scenario))} --for 10m")
     return status.PASS
+
+
+def _inspect(file: str) -> tuple[int | None, list[str]]:
+    """Return the port on this machine to which most requests of a recording go, and its note."""
+    from sim.recorded.files import LOCAL_HOSTS, VARIABLE, BadRecording, read_recording
+
+    if not os.path.isfile(file):
+        raise UsageError(f"{file}: there is no such file; expected a HAR file, a .http file or curl lines")
+    try:
+        recording = read_recording(file, [os.curdir])
+    except BadRecording as error:
+        raise UsageError(str(error)) from None
+    urls = [urlsplit(VARIABLE.sub("1", request.url)) for request in recording.requests]
+    ports = [url.port or 80 for url in urls if url.hostname in LOCAL_HOSTS]
+    return max(ports, key=ports.count, default=None), [recording.note] if recording.note else []
+
+
+def _print_notes(notes: Iterable[str]) -> None:
+    for note in notes:
+        print(f"  note    {note}")
 
 
 def _write(folder: Path, texts: Mapping[Path, str]) -> None:

@@ -137,7 +137,7 @@ def test_an_error_in_a_200_is_no_acknowledgement():
         ("GET http://host:port/", "expected a URL"),
         ('{"log":\n[}', "file:2: expected the JSON of a HAR file"),
         ('{"log": {}}', "found no key 'entries'"),
-        ("curl -F a=@b localhost", "file:1: found curl's option -F"),
+        ("curl --digest localhost", "file:1: found curl's option --digest"),
         ("curl localhost\nrm -r x", "file:2: expected a curl command"),
         ("curl localhost -d 'open", "file:1: expected the end of this command"),
         ("curl -s", "expected a URL"),

@@ -354,3 +354,19 @@ def test_a_new_scenario_leaves_out_test_runners_and_what_cannot_run(project, cap
     written = load("scenarios/shop.yaml").scenario
     assert (written.compose.without, written.workload[0].system) == (("e2e", "proxy"), "api")
     assert "sim sweep scenarios/shop.yaml --for 10m" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("option", "text", "file"),
+    [
+        ("--requests", "curl localhost:81/a", "../input"),
+        ("--openapi", "{openapi: 3.1.0, servers: [{url: 'http://localhost:81'}], paths: {/a: {get: {}}}}", "shop.http"),
+    ],
+)
+def test_new_requests_go_to_the_service_that_publishes_their_port(project, tmp_path, capsys, option, text, file):
+    project("  site: {image: app, ports: [80:80]}\n  api: {image: app, ports: [81:8000]}")
+    (tmp_path / "input").write_text(text)
+    assert main(["new", "--compose", "compose.yaml", option, "input"]) == 0
+    (workload,) = load("scenarios/shop.yaml").scenario.workload
+    assert (workload.system, workload.requests.file, workload.requests.port) == ("api", file, 8000)
+    assert "sim crash scenarios/shop.yaml --for 10m" in capsys.readouterr().out
