@@ -21,9 +21,12 @@ _DETAILS_MAX = 12
 def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
     """Yield (label, text) for what was tried, and for what was not."""
     for name, places in result.rows.items():
-        tried, failing = sum(place.tried > 0 for place in places), sum(bool(place.findings) for place in places)
-        partly = sum(0 < place.tried < place.planned for place in places)
-        remarks = f", {partly:,} of them not with every fault" * bool(partly) + f"; {failing:,} fail" * bool(failing)
+        tried, failing = sum(place.was_hit for place in places), sum(bool(place.findings) for place in places)
+        partly = sum(place.was_hit and place.tried < place.planned for place in places)
+        missed = sum(place.tried > 0 and not place.was_hit for place in places)
+        remarks = f", {partly:,} of them not with every fault" if partly else ""
+        remarks += f"; at {missed:,} no fault found anything to hit" if missed else ""
+        remarks += f"; {failing:,} fail" if failing else ""
         yield "steps", f"{name}: {tried:,} of {len(places):,}{remarks}"
     for name, tally in result.tallies.items():
         missed = f"; in {tally.missed:,} it found nothing to hit" if tally.missed else ""
@@ -35,7 +38,7 @@ def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
 
 def headline(result: StepResult) -> str:
     places = result.places
-    tried = f"{sum(place.tried > 0 for place in places):,} of {format_count(len(places), 'step')} tried"
+    tried = f"{sum(place.was_hit for place in places):,} of {format_count(len(places), 'step')} tried"
     tried += f", in {format_count(result.runs, 'run')}"
     if known := len(result.findings) - len(result.new_findings):
         tried = f"{format_count(known, 'known finding')}; {tried}"

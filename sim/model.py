@@ -109,6 +109,8 @@ class System(Generic[SettingsT, PartsT]):
         """Where to look for files that the scenario names: its own folder first, and the working directory last."""
         self.inputs: list[Callable[[], Iterable[str]]] = []
         """Functions that list real files, such as binaries. A sweep reuses no saved run after one has changed."""
+        self.unjudged_verbs: frozenset[str] = frozenset()
+        """Operations that the history records, but that the checks do not see."""
         self.runs_programs = False
         """Whether its servers are real programs. The functions of `sim.programs` set this."""
         self.must_recover = False
@@ -222,6 +224,10 @@ class Model:
     """What `build` puts on the nodes. If it is not declared, a system is built once to find out."""
     default_role: SystemRole | None = None
     """The `role` of its systems, unless the scenario gives one."""
+    further_roles: Callable[[Mapping[str, object]], Roles] = lambda _: {}
+    """Takes a system's `parameters:`, and returns the `roles` that it has only with those."""
+    needs_only_majority: Callable[[Mapping[str, object]], bool] = lambda _: False
+    """Takes a system's `parameters:`, and tells whether its programs elect a leader and work with any majority."""
     _described_build: object = field(default=None, repr=False, compare=False)
 
     def __post_init__(self) -> None:
@@ -260,6 +266,11 @@ class Model:
     @property
     def all_verbs(self) -> Mapping[str, int]:
         return {**self.verbs, **self.admin_verbs}
+
+    def roles_with(self, parameters: Mapping[str, object]) -> Roles:
+        """Return the roles of a system with these `parameters:`."""
+        further = self.further_roles(parameters)
+        return {**self.roles, **further} if further else self.roles
 
     def with_parameters(self, parameters: Mapping[str, object]) -> "Model":
         """Return the model with the verbs that it has under a system's `parameters:`."""

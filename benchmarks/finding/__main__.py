@@ -2,7 +2,8 @@
 
 The modes `version-1` and `version-2` sweep under that version's `nemesis: auto`, and `search` takes the strategy
 `branches`. `fixed` sweeps the version without the bug, beginning with the seed that has failed. Each run is a line of
-`--log`, and a measurement goes on where that ends. `--seconds 0` only prints the table.
+`--log`, and a measurement goes on where that ends. `--seconds 0` only prints the table. The mode `steps` applies to
+the findings of `missed.py`, which need `make findings-queues findings-servers findings-raft`.
 """
 
 import argparse
@@ -10,13 +11,14 @@ import json
 import math
 import multiprocessing
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import chain, count
 from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
 from benchmarks.finding.bugs import BUGS, HELD_OUT, first_seed, install, scenario_of
+from benchmarks.finding.missed import MISSED, search_steps
 from benchmarks.finding.processor import ProcessorClock
 from sim.execution.snapshots import Snapshots
 from sim.explore.case import case_of
@@ -96,6 +98,31 @@ def measure(log: Path, bug: str, mode: str, seconds: float, finds: int) -> None:
     print(f"{bug}, {mode}: {cell(lines)}", flush=True)
 
 
+def measure_steps(log: Path, bug: str, seconds: float) -> None:
+    if seconds and not read(log, bug, "steps"):
+        lines = [
+            Line(bug, "steps", 1, round(time, 3), outcome, text) for time, outcome, text in search_steps(bug, seconds)
+        ]
+        with log.open("a", encoding="utf-8") as file:
+            file.writelines(json.dumps(line) + "\n" for line in lines)
+        print(f"{bug}, steps: {'; '.join(line.detail for line in lines)}", flush=True)
+
+
+def print_steps_table(log: Path, bugs: list[str]) -> None:
+    print("\n| missed by sweeps | processor seconds | runs | other findings |\n|---|--:|--:|--:|")
+    for bug in bugs:
+        if lines := read(log, bug, "steps"):
+            outcomes = [line.outcome for line in lines]
+            time = f"{spent(lines):.0f}" if "violation" in outcomes else f"not found in {spent(lines):.0f}"
+            print(f"| {bug} | {time} | {lines[-1].detail.split()[0]} | {outcomes.count('another finding')} |")
+
+
+def in_own_process(function: Callable[..., None], *arguments: object) -> None:
+    process = multiprocessing.get_context("fork").Process(target=function, args=arguments)
+    process.start()
+    process.join()
+
+
 def seconds_a_find(lines: list[Line]) -> float:
     return spent(lines) / len(failures(lines)) if failures(lines) else math.inf
 
@@ -120,24 +147,27 @@ def print_table(log: Path, title: str, bugs: list[str]) -> None:
 
 
 def main() -> None:
+    names = [*BUGS, *MISSED]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("bugs", nargs="*", metavar="BUG", default=list(BUGS), help=", ".join(BUGS))
-    parser.add_argument("--modes", nargs="+", choices=MODES, default=MODES)
+    parser.add_argument("bugs", nargs="*", metavar="BUG", default=names, help=", ".join(names))
+    parser.add_argument("--modes", nargs="+", choices=(*MODES, "steps"), default=(*MODES, "steps"))
     parser.add_argument("--seconds", type=float, default=120, help="the processor time for each bug and mode")
     parser.add_argument("--finds", type=int, default=1, help="go on until so many failures, and give the mean")
     parser.add_argument("--log", type=Path, default=Path("runs/finding.jsonl"))
     options = parser.parse_args()
-    if unknown := [bug for bug in options.bugs if bug not in BUGS]:
-        parser.error(f"no bug named {unknown[0]!r}; there are {', '.join(BUGS)}")
+    if unknown := [bug for bug in options.bugs if bug not in names]:
+        parser.error(f"no bug named {unknown[0]!r}; there are {', '.join(names)}")
     options.log.parent.mkdir(parents=True, exist_ok=True)
     for bug in options.bugs:
         for mode in options.modes:
-            arguments = (options.log, bug, mode, options.seconds, options.finds)
-            process = multiprocessing.get_context("fork").Process(target=measure, args=arguments)
-            process.start()
-            process.join()
+            if bug in MISSED and mode == "steps":
+                in_own_process(measure_steps, options.log, bug, options.seconds)
+            elif bug in BUGS and mode != "steps":
+                in_own_process(measure, options.log, bug, mode, options.seconds, options.finds)
+    if missed := [bug for bug in options.bugs if bug in MISSED]:
+        print_steps_table(options.log, missed)
     for title, is_held_out in (("tuned on", False), ("held out", True)):
-        if bugs := [bug for bug in options.bugs if (bug in HELD_OUT) == is_held_out]:
+        if bugs := [bug for bug in options.bugs if bug in BUGS and (bug in HELD_OUT) == is_held_out]:
             print_table(options.log, title, bugs)
 
 

@@ -27,6 +27,7 @@ from sim.programs import (
     client_verbs,
     command_problems,
     find_env_file,
+    leader_by_output,
     put_command,
     read_client_class,
     read_env_files,
@@ -140,6 +141,23 @@ def _long_bind(value: object) -> object:
     return {"source": found[1], "target": found[2], "read_only": found[3] == "ro"}
 
 
+def _pattern(text: str) -> str:
+    try:
+        re.compile(text)
+    except re.error as error:
+        raise ValueError(f"expected a regular expression, found {text!r}: {error}") from None
+    return text
+
+
+class LeaderLines(Parameters):
+    """Regular expressions for lines of a server's output."""
+
+    begins: Annotated[str, Field(min_length=1), AfterValidator(_pattern)]
+    """The server has become the leader."""
+    ends: Annotated[str, Field(min_length=1), AfterValidator(_pattern)] = "(?!)"
+    """It has ceased to be the leader. Without this, it leads until it stops or another server begins."""
+
+
 def _known_signal(name: str) -> str:
     signal_number(name)
     return name
@@ -205,6 +223,10 @@ class Settings(Parameters):
     """The number of processors that the program sees."""
     strace: bool = False
     """Whether to record every system call in the trace and the output. This changes the fingerprint."""
+    leader: Annotated[
+        LeaderLines | None, BeforeValidator(lambda value: {"begins": value} if isinstance(value, str) else value)
+    ] = None
+    """What a server prints when it wins an election. Faults can then hit `leader`, and a majority must be enough."""
     starts_after: Words = ()
     """The systems that must have started before these servers do. They need not be ready."""
     stop_signal: Annotated[Text, AfterValidator(_known_signal)] = ""
@@ -272,6 +294,7 @@ class Settings(Parameters):
             container=self.container,
             container_options=options if self.container else None,
             starts_after=self.starts_after,
+            leader=None if self.leader is None else (self.leader.begins, self.leader.ends),
             stop_signal=self.stop_signal,
             stop_grace_ns=self.stop_grace,
         )
@@ -280,7 +303,7 @@ class Settings(Parameters):
 _ONLY_FOR = {
     ("main",): "preempt",
     ("command",): "image setup mounts",
-    ("command", "container"): "files ready volumes tmpfs stdin cpus strace starts_after stop_signal stop_grace",
+    ("command", "container"): "files ready volumes tmpfs stdin cpus strace leader starts_after stop_signal stop_grace",
 }
 """The parameters that apply only to some kinds of program."""
 
@@ -378,6 +401,8 @@ MODEL = Model(
     },
     validate=validate,
     runs="programs",
+    further_roles=lambda given: {"leader": leader_by_output} if given.get("leader") else {},
+    needs_only_majority=lambda given: bool(given.get("leader")),
 )
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from models.servers.recipe import ServerSettings, Value, as_text, recipe
+from models.servers.recipe import ServerSettings, Value, always, as_text, recipe
 from sim.programs import Command
 
 
@@ -34,8 +34,10 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
 
 
 _LIBRARY = ("etcd3gw", "etcd3gw")
-MODEL = recipe("etcd", "the real etcd", Settings, command, client="etcd:Client", library=_LIBRARY)
+MODEL = recipe(
+    "etcd", "the real etcd", Settings, command, client="etcd:Client", library=_LIBRARY, needs_only_majority=always
+)
 LOCKED_SET = recipe(
     "etcd", "the real etcd, with a set that clients change under a lock", Settings, command,
-    client="etcd:Client", library=_LIBRARY, spec="set", verbs={"add": 1, "read": 0},
+    client="etcd:Client", library=_LIBRARY, spec="set", verbs={"add": 1, "read": 0}, needs_only_majority=always,
 )  # fmt: skip

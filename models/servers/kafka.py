@@ -105,4 +105,5 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
 MODEL = recipe(
     "kafka", "the real Apache Kafka", Settings, command, client="kafka:Client", library=("kafka", "kafka-python"),
     spec=None, verbs={"send": 1, "poll": 0}, make_target="more-servers",
+    needs_only_majority=lambda given: not given.get("controllers"),
 )  # fmt: skip

@@ -4,7 +4,7 @@ import struct
 from collections.abc import Sequence
 from typing import Literal
 
-from models.servers.recipe import ServerSettings, Value, as_text, recipe
+from models.servers.recipe import ServerSettings, Value, always, as_text, recipe
 from sim.programs import CannotRun, Command
 
 _OP_MSG = 2013
@@ -64,8 +64,10 @@ _LIBRARY = ("pymongo", "pymongo")
 MODEL = recipe(
     "mongodb", "the real MongoDB", Settings, command,
     client="mongodb:Client", library=_LIBRARY, make_target="more-servers",
+    needs_only_majority=always,
 )  # fmt: skip
 TRANSACTIONS = recipe(
     "mongodb", "the real MongoDB, with transactions that append to lists", Settings, command,
     client="mongodb:Client", library=_LIBRARY, spec=None, verbs={"txn": 1}, make_target="more-servers",
+    needs_only_majority=always,
 )  # fmt: skip

@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from models.servers.recipe import ServerSettings, recipe
+from models.servers.recipe import ServerSettings, always, recipe
 from sim.programs import Command
 
 
@@ -40,4 +40,5 @@ MODEL = recipe(
     command,
     client="nats:Client",
     library=("nats", "nats-py"),
+    needs_only_majority=always,
 )

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from models.servers.recipe import ServerSettings, Value, as_text, recipe
+from models.servers.recipe import ServerSettings, Value, always, as_text, recipe
 from sim.programs import Command
 
 _ENVIRONMENT = {
@@ -44,4 +44,5 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:  #
 MODEL = recipe(
     "rabbitmq", "the real RabbitMQ, with quorum queues", Settings, command, client="rabbitmq:Client",
     library=("pika", "pika"), spec=None, verbs={"enqueue": 1, "dequeue": 0}, make_target="more-servers",
+    needs_only_majority=always,
 )  # fmt: skip

@@ -9,16 +9,18 @@ from typing import Annotated, Any, Literal, TypeVar
 from pydantic import BeforeValidator, Field
 
 from models.program import MODEL as PROGRAM
-from sim import Model, Parameters, System
+from sim import Model, Parameters, Script, System
 from sim.programs import (
     CannotRun,
     Command,
     Verify,
+    client_verbs,
     command_problems,
     find_installation,
     installed_in,
     leader_by_output,
     put_command,
+    read_client_class,
 )
 
 Value = bool | int | float | str
@@ -74,6 +76,14 @@ def _with_software(own: Command, chosen: ServerSettings, name: str) -> Command:
         return own  # ours has MySQL, so MariaDB comes from PATH
 
 
+def _verbs_in(script: Script) -> list[str]:
+    return [*script.mix] if script.literal is None else [step.verb for step in script.literal]
+
+
+def always(_: Mapping[str, object]) -> bool:
+    return True
+
+
 def recipe(
     name: str,
     about: str,
@@ -85,13 +95,25 @@ def recipe(
     spec: str | None = "kv",
     verbs: Mapping[str, int] | None = None,
     make_target: str = "servers",
+    needs_only_majority: Callable[[Mapping[str, object]], bool] = lambda _: False,
 ) -> Model:
     """Create the model of a server.
 
     `command` takes the parameters, the servers' host names and the index of one of them. `client` is `module:name` in
     the folder `clients`, and `library` is what it imports, with the name under which pip knows it. The client finds
     the host names in the variable SERVERS, and each of the recipe's own parameters in a variable of its name.
+
+    The module of the same name in the folder `admins` extends that client with an administrator's operations. It is
+    used only if a workload names one of them.
     """
+    admin = f"{__package__}.admins.{client}"
+
+    def admin_verbs() -> dict[str, int]:
+        usual = read_client_class(f"{__package__}.clients.{client}").verbs
+        return {verb: count for verb, count in read_client_class(admin).verbs.items() if verb not in usual}
+
+    def verbs_of(chosen: S, usual: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
+        return client_verbs(chosen.client, usual) if chosen.client else (usual, {**admin_verbs(), **usual})
 
     def command_of(chosen: S, hosts: Sequence[str], index: int) -> Command:
         own = replace(command(chosen, hosts, index), cpus=chosen.cpus, strace=chosen.strace, supervisor="always")
@@ -107,8 +129,11 @@ def recipe(
         chosen, hosts = system.parameters, [server.replace("/", "-").lower() for server in system.servers]
         hidden = _NOT_FOR_CLIENTS | (_ONLY_IF_SET - chosen.model_fields_set)
         own = {key.upper(): as_text(value) for key, value in chosen if key not in hidden}
+        if not chosen.client:
+            named = (verb for script in system.scripts for verb in _verbs_in(script))
+            system.unjudged_verbs = frozenset(named).intersection(admin_verbs())
         put_command(
-            system, partial(command_of, chosen, hosts), client_of(chosen),
+            system, partial(command_of, chosen, hosts), admin if system.unjudged_verbs else client_of(chosen),
             client_environment={"SERVERS": ",".join(hosts), **own}, client_as=chosen.client_as,
         )  # fmt: skip
 
@@ -131,10 +156,11 @@ def recipe(
         parameters=settings,
         spec=spec,
         verbs=verbs or PROGRAM.verbs,
-        verbs_of=PROGRAM.verbs_of,
+        verbs_of=verbs_of,
         checks={**PROGRAM.checks, Verify.name: verify},
         roles={"leader": leader_by_output},
         validate=validate,
         runs="programs",
         default_role="store",
+        needs_only_majority=needs_only_majority,
     )

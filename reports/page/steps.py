@@ -1,5 +1,6 @@
 """Renders the result of `sim crash SCENARIO` as a page: each operation as a row of steps, and the findings."""
 
+import shlex
 from collections.abc import Sequence
 
 from reports.page.document import LabelledValue, render_page
@@ -28,7 +29,7 @@ def steps_page(result: StepResult, files: Sequence[str]) -> str:
         ],
         facts=[LabelledValue(name, _safe(text)) for name, text in coverage_lines(result)],
         versions=[LabelledValue(name, _safe(text)) for name, text in run_files.versions().items()],
-        files=files,
+        files=[shlex.quote(file) for file in files],
         text=_safe,
         caption=_caption,
     )

@@ -24,7 +24,7 @@ from sim.world.quantities import DURATION
 from sim.world.units import SECOND
 
 _OF_COMMANDS = ("check", "setup", "filesystem", "states", "timeout", "env", "mount")
-_OF_SCENARIOS = ("time_limit", "depth", "set")
+_OF_SCENARIOS = ("time_limit", "depth", "set", "resume")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
@@ -32,6 +32,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     add("file", nargs="?", metavar="SCENARIO", help="such as scenarios/services/payments.yaml")
     add("--for", dest="time_limit", type=_seconds, metavar="TIME", help="start new runs for this long, such as 10m")
     add("--depth", type=int, choices=(1, 2), default=1, help="2 adds a second fault during the retry or recovery")
+    add("--resume", action="store_true", help="reuse the runs of the last search, and continue it")
     add("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")
     add = parser.add_argument_group("a command: crash it after each file call, and check every disk").add_argument
     add("--workload", metavar="COMMAND", help="changes files in its working directory, and ends")

@@ -25,6 +25,8 @@ def execute(arguments: argparse.Namespace) -> int:
     out = console(plain=arguments.plain, color=arguments.color)
     progress = ProgressLine(quiet=arguments.json or arguments.quiet)
     files: list[str] = []
+    if arguments.resume and arguments.no_save:
+        raise UsageError("--resume needs the saved results; remove --no-save")
     with common.errors_in_junit(arguments.junit, arguments.file):
         loaded = common.load_scenario(arguments.file, tuple(arguments.set))
         folder = None if arguments.no_save else Path(arguments.save, loaded.scenario.name, "crash")
@@ -38,10 +40,12 @@ def execute(arguments: argparse.Namespace) -> int:
                 show_finding(out, number, finding, files[-1], verbose=arguments.verbose)
                 out.file.flush()
 
-        test = StepTest(arguments.faults or FAULTS, arguments.depth, arguments.seed, arguments.time_limit)
+        test = StepTest(
+            arguments.faults or FAULTS, arguments.depth, arguments.seed, arguments.time_limit, arguments.resume
+        )
         executor = executor_of(arguments).replace("process:1", "serial", arguments.jobs == 1)
         try:
-            result = report_worker_errors(lambda: step_test(loaded, test, executor, progress.show, on_finding))
+            result = report_worker_errors(lambda: step_test(loaded, test, executor, progress.show, on_finding, folder))
         except CrashTestError as error:
             raise UsageError(str(error)) from None
         finally:
@@ -98,7 +102,7 @@ def _as_json(result: StepResult, files: list[str]) -> output.CrashScenario:
     steps = [
         output.TriedStep(
             operation=place.row, kind=place.step.kind, node=place.step.node, peer=place.step.peer, name=place.step.name,
-            planned=place.planned, tried=place.tried, failed=place.failed, findings=place.findings,
+            planned=place.planned, tried=place.tried - place.missed, failed=place.failed, findings=place.findings,
         )
         for place in result.places
     ]  # fmt: skip

@@ -10,8 +10,11 @@ from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.loader import LoadedScenario
 from sim.world.world import World
 
-_EXTRA_WAITS_NS = (0, 7_300_000_000)
-"""One for each run. With another pace, all that depends on the time differs."""
+_RUNS = ((0, False), (7_300_000_000, False), (0, True))
+"""For each run, its extra wait in ns, and whether it has the pace of a judged run.
+
+With another pace, everything that depends on the time differs.
+"""
 _FAULT_FREE: dict[str, Any] = {
     "faults": [],
     "nemesis": None,
@@ -42,15 +45,22 @@ def give_baseline(
     if replay is None or replay.is_observing:
         return
     if seed not in kept:
-        fault_free, observations = loaded.with_(_FAULT_FREE), list[Observation]()
-        folders = folders_near(str(local_or_bundled(loaded.path)))
-        for number, extra_ns in enumerate(_EXTRA_WAITS_NS):
-            running = set_up(fault_free, (seed + number) % 2**63)
-            seen = Replay(running.world, running.scenario, folders, replay.options.quiet + extra_ns).observation
-            observations.append(seen)
-            running.finish()
-            seen.problem = seen.problem or running.limit_message
-            if seen.problem:
-                break
-        kept[seed] = Baseline(observations, [request.is_safe for request in replay.requests], replay.options.ignore)
+        kept[seed] = _learn(replay, loaded.with_(_FAULT_FREE), seed, set_up)
     replay.baseline = kept[seed]
+
+
+def _learn(
+    replay: Replay, fault_free: LoadedScenario, seed: int, set_up: Callable[[LoadedScenario, int], Any]
+) -> Baseline:
+    folders, observations = folders_near(str(local_or_bundled(fault_free.path))), list[Observation]()
+    for number, (extra_ns, is_brisk) in enumerate(_RUNS):
+        running = set_up(fault_free, (seed + number) % 2**63)
+        wait_ns = replay.options.quiet + extra_ns
+        seen = Replay(running.world, running.scenario, folders, wait_ns, is_brisk=is_brisk).observation
+        observations.append(seen)
+        running.finish()
+        seen.problem = seen.problem or running.limit_message
+        if seen.problem:
+            return Baseline([seen], [], replay.options.ignore)
+    *slow, brisk = observations
+    return Baseline(slow, [request.is_safe for request in replay.requests], replay.options.ignore, brisk.states[-1])

@@ -124,7 +124,7 @@ def _roster(
 def _nodes_in_role(deployments: Sequence[Deployment], world: World, role: str) -> tuple[str, ...]:
     holders: list[str] = []
     for deployment in deployments:
-        select = deployment.model.roles.get(role)
+        select = deployment.model.roles_with(vars(deployment.system.parameters)).get(role)
         if select is not None:
             holders += select(_running_actors(world, deployment.system.servers))
     return tuple(holders)

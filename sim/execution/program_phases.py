@@ -163,7 +163,10 @@ class ProgramPhases:
         from sim.programs.promises.recovery import Recovery
 
         scripts = {system.name: system.scripts for system in self._judged}
-        return Recovery(self._world, scripts, faults, limit_ns, backs_off=self._scenario.recovery.back_off)
+        entry = self._scenario.recovery
+        return Recovery(
+            self._world, scripts, faults, limit_ns, backs_off=entry.back_off, with_majority=entry.with_majority
+        )
 
     def recover(
         self,

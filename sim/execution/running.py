@@ -442,6 +442,7 @@ class Running:
         return (*missed, *others), bool(missed) and is_drawn and is_all_else_well
 
     def _verdicts(self, history: History) -> tuple[Verdict, ...]:
+        history = self._without_administration(history)
         records = {nodes: self._record(history, nodes) for nodes in {check.nodes for check in self._checks}}
         judged = [(check, verdict) for check in self._checks for verdict in check.verdicts(records[check.nodes])]
         verdicts = tuple(verdict for _, verdict in judged)
@@ -455,6 +456,13 @@ class Running:
                 for check, verdict in judged
             )
         return (*map(self._refusals.doubt, verdicts), *self._refusals.verdicts())
+
+    def _without_administration(self, history: History) -> History:
+        """An administrator's operations belong to no data type, so the checks do not see them."""
+        verbs = {one.system.name: one.system.unjudged_verbs for one in self._deployments}
+        if not any(verbs.values()):
+            return history
+        return history.without({op.op for op in history if op.f in verbs[self.world.nodes[op.client].system]})
 
     def _record(self, history: History, nodes: frozenset[str]) -> RunRecord:
         """Return the part of the run that the checks of these nodes may see."""

@@ -2,22 +2,24 @@
 
 The user has written no assertion, so whatever could differ for a harmless reason is left out:
 
-* a table whose number of rows differs between two fault-free runs with other seeds and another pace;
+* a table whose number of rows differs between fault-free runs with other seeds and another pace;
 * a table that grows or shrinks through a GET or while the system is idle, or grows when a service restarts;
 * a column that differs or changes in one of these ways;
-* columns with times, with generated ids, and with the bookkeeping of retries and locks;
+* columns with the bookkeeping of retries and locks;
+* the values in columns of times and of generated ids, although it counts whether they are NULL;
 * a table that no request so far has changed, such as one of errors.
 """
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from itertools import pairwise
 from typing import NamedTuple
 
 from sim.programs.python.child.clients.rows import ROWS_MAX, Tables
+from sim.recorded.shapes import Shape
 from sim.world.units import format_count
 
 Row = tuple[tuple[str, str], ...]
@@ -27,7 +29,11 @@ _BOOKKEEPING = re.compile(
     r"(?i)(^|[\W_])(id|pk|seq|sequence|attempts?|tries|retry|retries|version|revision|errors?|lock|locked|lease|worker"
     r"|heartbeat|duration|elapsed)([\W_]|$)|(?-i:[a-z]Id$)"
 )
+_CHANGES_ON_RETRY = re.compile(
+    r"(?i)attempt|tries|retr[yi]|error|fail|lock|lease|worker|heartbeat|updat|modif|next|last|schedul|expir|claim"
+)
 _TIME = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d|\d\d:\d\d:\d\d|^1\d{9}(\d{3}){0,3}(\.\d+)?$")
+_SET = "(set)"
 _ROWS_SHOWN, _ROW_LENGTH_MAX = 3, 200
 
 
@@ -38,7 +44,7 @@ class Observation:
     states: list[Tables] = field(default_factory=list)
     effects: list[Counter[str]] = field(default_factory=list)
     """The requests that external systems have carried out so far, by name."""
-    shapes: list[tuple[object, ...]] = field(default_factory=list)
+    shapes: list[Shape] = field(default_factory=list)
     """That of each reply."""
     idle: Tables = field(default_factory=dict)
     """The state after a further GET and a further wait."""
@@ -57,16 +63,23 @@ class Difference(NamedTuple):
 
 
 class Baseline:
-    """What the stores hold after each number of requests."""
+    """What the stores hold after each number of requests. `brisk` is the final state at the pace of a judged run."""
 
-    def __init__(self, observations: Sequence[Observation], are_safe: Sequence[bool], ignore: Sequence[str]) -> None:
+    def __init__(
+        self,
+        observations: Sequence[Observation],
+        are_safe: Sequence[bool],
+        ignore: Sequence[str],
+        brisk: Tables | None = None,
+    ) -> None:
         self.problem = next((one.problem for one in observations if one.problem), "")
         self.observations = observations
         self.varying: list[str] = []
         """The tables that are left out because they vary without faults."""
         self.unmatched = list(ignore)
         """The entries of `ignore` that name nothing."""
-        self._columns: dict[str, list[str]] = {}
+        self._columns: dict[str, dict[str, Callable[[str], str]]] = {}  # each with what is compared of its cells
+        self._left_out: dict[str, list[str]] = {}
         self._states: list[State] = []
         if self.problem:
             return
@@ -76,6 +89,8 @@ class Baseline:
         for one in observations:
             same += [(one.states[index], one.states[index + 1]) for index, safe in enumerate(are_safe) if safe]
             same.append((one.states[-1], one.idle))
+        if brisk is not None:
+            same.append((first.states[-1], brisk))
         restarts = [(one.idle, one.restarted) for one in observations]
         for table in sorted({table for one in observations for state in one.states for table in state}):
             self._learn(table, [(a.get(table, []), b.get(table, [])) for a, b in same], restarts)
@@ -96,13 +111,27 @@ class Baseline:
             self.varying.append(table)
             return
         rows = [row for pair in same for side in pair for row in side]
-        self._columns[table] = [
-            column
-            for column in dict.fromkeys(column for row in rows for column in row)
-            if not (self._is_ignored(f"{table}.{column}") or _BOOKKEEPING.search(column))
-            if not any(_TIME.search(row.get(column, "")) for row in rows)
-            if all(Counter(row.get(column) for row in a) == Counter(row.get(column) for row in b) for a, b in same)
-        ]
+
+        def is_stable(column: str, view: Callable[[str], str]) -> bool:
+            counts = ([Counter(view(row[column]) for row in side if column in row) for side in pair] for pair in same)
+            return all(a == b for a, b in counts)
+
+        self._columns[table], self._left_out[table] = {}, []
+        for column in dict.fromkeys(column for row in rows for column in row):
+            if self._is_ignored(f"{table}.{column}"):
+                continue
+            is_generated = _BOOKKEEPING.search(column) or any(_TIME.search(row.get(column, "")) for row in rows)
+            if not is_generated and is_stable(column, str):
+                self._columns[table][column] = str
+                continue
+            self._left_out[table].append(column)
+            if not _CHANGES_ON_RETRY.search(column) and is_stable(column, _presence):
+                self._columns[table][column] = _presence
+
+    def columns_left_out(self) -> list[str]:
+        """Name the columns of the compared tables whose values are not compared."""
+        tables = self.changed_by(len(self._states))
+        return [f"{table} ({', '.join(self._left_out[table])})" for table in tables if self._left_out[table]]
 
     def _is_ignored(self, name: str) -> bool:
         """A pattern may leave out the system and the database."""
@@ -114,7 +143,10 @@ class Baseline:
 
     def _project(self, tables: Tables) -> State:
         return {
-            table: Counter(tuple((name, row[name]) for name in columns if name in row) for row in tables.get(table, ()))
+            table: Counter(
+                tuple((name, view(row[name])) for name, view in columns.items() if name in row)
+                for row in tables.get(table, ())
+            )
             for table, columns in self._columns.items()
         }
 
@@ -164,6 +196,10 @@ class Baseline:
                 yield f"{name} was carried out {count} times, and without faults {format_count(expected, 'time')}"
 
 
+def _presence(cell: str) -> str:
+    return cell if cell == "NULL" else _SET
+
+
 def _has_doubled_number(before: Counter[Row], after: Counter[Row], found: Counter[Row]) -> bool:
     """Whether a column's sum, such as that of a balance, has changed by twice as much as it should."""
 
@@ -185,9 +221,12 @@ def _describe(table: str, before: Counter[Row], after: Counter[Row], found: Coun
         return
     counts = f"{format_count(found.total(), 'row')}; {before.total():,} before the request, {after.total():,} after it"
     yield f"{table}: {counts}"
+    cells = {cell for row in (*after, *found) for cell in row}
+    plain = {(name, _SET) for name, _ in cells if (name, "NULL") not in cells}  # these tell no two rows apart
     for word, rows in (("missing", after - found), ("unexpected", found - after)):
         for row in sorted(rows.elements())[:_ROWS_SHOWN]:
-            text = ", ".join(f"{name}={value}" for name, value in row if value not in ("", "NULL")) or "a row"
+            shown = (cell for cell in row if cell[1] not in ("", "NULL") and cell not in plain)
+            text = ", ".join(f"{name}={value}" for name, value in shown) or "a row"
             yield f"  {word}: {text if len(text) <= _ROW_LENGTH_MAX else text[:_ROW_LENGTH_MAX] + '...'}"
         if rows.total() > _ROWS_SHOWN:
             yield f"  and {rows.total() - _ROWS_SHOWN:,} more"

@@ -7,6 +7,7 @@ that request. A difference gets time to be repaired. Then the replay goes on, to
 The procedures are generators, which outlive the client's process. They yield a time to wait in ns, or a job.
 """
 
+import re
 import sqlite3
 from collections import Counter
 from collections.abc import Generator, Sequence
@@ -21,14 +22,16 @@ from sim.programs.machine.machine import Machine
 from sim.programs.python.child.clients.rows import Tables
 from sim.programs.supervised import Supervised
 from sim.recorded.client import Job, RecordedClient, RequestsJudged
-from sim.recorded.files import LOCAL_HOSTS, Reply, Request, read_recording
+from sim.recorded.files import LOCAL_HOSTS, Recording, Reply, Request, read_recording
 from sim.recorded.footprints import Baseline, Observation
-from sim.recorded.session import MissingValue, Session, shape_of
+from sim.recorded.session import MissingValue, Session
+from sim.recorded.shapes import is_success, shape_of
 from sim.recorded.stores import find_stores, read_sqlite
 from sim.scenario.deployment import REQUEST_CHECKS, client_names, server_names
 from sim.scenario.roles import roles_of
 from sim.scenario.schema import RequestsEntry, Scenario, WorkloadEntry
 from sim.steps.watcher import Step, watcher_of
+from sim.world.node import Node
 from sim.world.units import MS, SECOND, format_count, format_ns
 from sim.world.world import World
 
@@ -40,6 +43,10 @@ _POLL_NS = 100 * MS
 _TIMEOUT_NS = 60 * SECOND
 _TIMED_OUT = "no answer"
 _PROBES_MAX = 3
+_ONLY_READS = re.compile(
+    r"(?i)/_?(token|login|introspect|search|query|validate|embed|embeddings|completions|responses|rerank)/?$"
+)
+"""Paths that take a POST, but to which a client may safely repeat it."""
 _ALL_OR_NOTHING, _NO_DOUBLE_EFFECT, _ENDS, _HEALTHY = REQUEST_CHECKS
 
 Procedure = Generator[int | Job, Any, Any]
@@ -59,7 +66,7 @@ class _CannotReplay(Exception):
 def put_replay(system: System[Any], scenario: Scenario) -> None:
     """Put the client on its node, in place of the one that the model may have."""
     _, options = _workload_of(scenario)
-    system.inputs.append(lambda: [read_recording(options.file, system.folders).path])
+    system.inputs.append(lambda: _files_of(read_recording(options.file, system.folders)))
     kinds = sorted({store.kind for own in find_stores(scenario, options.stores).values() for store in own})
 
     def on_boot(client: RecordedClient) -> None:
@@ -67,6 +74,10 @@ def put_replay(system: System[Any], scenario: Scenario) -> None:
         (replay_of(world) or Replay(world, scenario, system.folders)).start()
 
     system.client(system.scripts[0].client, partial(RecordedClient, tuple(kinds), on_boot))
+
+
+def _files_of(recording: Recording) -> list[str]:
+    return [recording.path, *recording.included]
 
 
 def _workload_of(scenario: Scenario) -> tuple[WorkloadEntry, RequestsEntry]:
@@ -81,10 +92,19 @@ def replay_of(world: World) -> "Replay | None":
 class Replay:
     """The recorded workload of one run. It is also the run's epilogue.
 
-    With `observes_for_ns`, it judges nothing, but fills `observation`, and waits that long after each change.
+    With `observes_for_ns`, it judges nothing, but fills `observation`, and waits that long after each change. With
+    `is_brisk` too, it keeps the pace of a judged run, and observes only the final state.
     """
 
-    def __init__(self, world: World, scenario: Scenario, folders: Sequence[str], observes_for_ns: int = 0) -> None:
+    def __init__(
+        self,
+        world: World,
+        scenario: Scenario,
+        folders: Sequence[str],
+        observes_for_ns: int = 0,
+        *,
+        is_brisk: bool = False,
+    ) -> None:
         entry, self.options = _workload_of(scenario)
         self._world, self._scenario = world, scenario
         self._system = entry.system or next(iter(scenario.systems))
@@ -98,9 +118,10 @@ class Replay:
         self.baseline: Baseline | None = None
         """It must be set before the epilogue begins."""
         self._effects: Counter[str] = Counter()
-        self._keyed_effects: set[str] = set()
+        self._keyed_effects: set[tuple[str, str]] = set()
         self._verdicts: dict[str, RequestsJudged] = {}
-        self._procedure = self._observe(observes_for_ns) if observes_for_ns else self._replay_and_judge()
+        observe = self._observe_the_end if is_brisk else self._observe
+        self._procedure = observe(observes_for_ns) if observes_for_ns else self._replay_and_judge()
         self._has_started = self._has_ended = False
         self._ports: list[int] = []  # those of the workload's system
         self._ended_at = 0  # the trace record that ended the latest request
@@ -226,10 +247,13 @@ class Replay:
                 f"effects in {system}", f"no-double-effect does not count requests to {system}: they are not plain HTTP"
             )
         elif request is not None and request.name.startswith(("POST", "PATCH")) and step.outcome < "300":
-            if request.text not in self._keyed_effects:
-                self._effects[f"{system}: {request.name}"] += 1
-            if request.has_idempotency_key:
-                self._keyed_effects.add(request.text)
+            name = f"{system}: {request.name}"
+            if _ONLY_READS.search(request.name):
+                self._note(f"effect {name}", f"no-double-effect takes {request.name} of {system} for a read")
+            elif (name, request.idempotency_key) not in self._keyed_effects:
+                self._effects[name] += 1
+            if request.idempotency_key:
+                self._keyed_effects.add((name, request.idempotency_key))
 
     # Stores.
 
@@ -282,6 +306,17 @@ class Replay:
         except _CannotReplay as problem:
             seen.problem = str(problem)
 
+    def _observe_the_end(self, quiet_ns: int) -> Procedure:
+        try:
+            yield from self._await_service()
+            for request in self.requests:
+                yield from self._send(request)
+                yield self.options.every
+            yield quiet_ns
+            self.observation.states.append((yield from self._read_stores()))
+        except _CannotReplay as problem:
+            self.observation.problem = str(problem)
+
     # The run that is judged.
 
     def _replay_and_judge(self) -> Procedure:
@@ -323,7 +358,11 @@ class Replay:
             self._conclude(_ENDS, "fail", f"{name} gets neither an answer nor an error", name, [waited])
         else:
             self._conclude(_ENDS, "pass", "every request got an answer or an error")
-        if not is_all_well or reply is None:
+        if not is_all_well or answer.error == _TIMED_OUT:
+            return
+        if reply is None:
+            detail = f"{name} gets no reply although all systems are ready"
+            self._conclude(_HEALTHY, "fail", detail, f"{name}: no reply", [answer.error])
             return
         if reply.status >= 500:
             detail = f"{name} gets status {reply.status} although all systems are ready"
@@ -339,7 +378,9 @@ class Replay:
         """Return the requests with which the replay can go on."""
         world, sent, reply = self._world, len(answers), answers[-1].reply
         name, reads = self.requests[sent - 1].name, [one for one in self.requests[:sent] if one.is_safe][-1:]
-        is_usual = reply is not None and all(shape_of(reply) == one.shapes[sent - 1] for one in baseline.observations)
+        is_usual = reply is not None and is_success(
+            shape_of(reply), [seen.shapes[sent - 1] for seen in baseline.observations]
+        )
         self._note_baseline(baseline)
         deadline_ns, pause_ns = world.now + self.options.within, SECOND
         while True:
@@ -389,15 +430,21 @@ class Replay:
         self._note("compared", f"compared: {', '.join(baseline.changed_by(len(self.requests))) or 'no table'}")
         if unmatched := [pattern for pattern in baseline.unmatched if " " not in pattern]:  # else it names a request
             self._note("ignore", f"`requests.ignore` matches no table or column with {', '.join(unmatched)}")
+        if left_out := baseline.columns_left_out():
+            self._note("columns", f"columns whose values are not compared: {', '.join(left_out)}")
         if baseline.varying:
             self._note("varying", f"not compared, because they vary without faults: {', '.join(baseline.varying)}")
 
+    def _is_ready(self, node: Node) -> bool:
+        if node.is_client or node.machine is None:
+            return True
+        if not isinstance(actor := node.actor, Supervised):
+            return False
+        return self._roles.get(node.system) == "job" if actor.has_ended else actor.ready_ns is not None
+
     def _probe(self, requests: Sequence[Request]) -> Procedure:
         """A request may need the values of the one before, so stop at the first that does not succeed."""
-        servers = [node.actor for node in self._world.nodes.values() if not node.is_client and node.machine]
-        if not all(
-            isinstance(actor, Supervised) and (actor.ready_ns is not None or actor.has_ended) for actor in servers
-        ):
+        if not all(map(self._is_ready, self._world.nodes.values())):
             return
         for request in requests[:_PROBES_MAX]:
             try:

@@ -135,19 +135,7 @@ class Session:
                 self._short[noun, recorded] = actual
 
 
-def shape_of(reply: Reply) -> tuple[object, ...]:
-    """Return what tells success from failure. Some services report an error in the JSON or the redirect of a reply."""
-    location = next((value for key, value in reply.headers if key.lower() == "location"), "")
-    document = _json_of(reply)
-    keys = (
-        sorted(f"{key}={value}" if isinstance(value, bool) else key for key, value in document.items())
-        if isinstance(document, dict)
-        else []
-    )
-    return reply.status, path_pattern(urlsplit(location).path), *keys
-
-
-def _json_of(reply: Reply) -> object:
+def json_of(reply: Reply) -> object:
     with suppress(ValueError, RecursionError):
         return json.loads(reply.body)
     return None
@@ -157,7 +145,7 @@ def _values_of(reply: Reply) -> Iterator[tuple[str, str]]:
     """Yield (path, value) for the headers, the cookies, and the leaves of the JSON or the fields of the HTML."""
     yield from ((f"header:{key.lower()}", value) for key, value in reply.headers)
     yield from ((f"cookie:{name}", value) for name, value, _ in _cookies_of(reply))
-    if (document := _json_of(reply)) is not None:
+    if (document := json_of(reply)) is not None:
         yield from sorted(_leaves(document, ""), key=lambda leaf: -leaf[0].count("."))  # the outermost `id` wins
         return
     for tag in _TAG.findall(reply.body):

@@ -273,7 +273,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
 
 def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:
     names = [*(name for group in server_names(scenario).values() for name in group), *client_names(scenario)]
-    roles = [role for model in models.values() for role in model.roles]
+    roles = [role for name, model in models.items() for role in model.roles_with(scenario.systems[name].parameters)]
     seen: dict[str, int] = {}
     for index, entry in enumerate(scenario.faults):
         yield from _validate_selectors(index, entry, names, roles, tuple(scenario.systems))

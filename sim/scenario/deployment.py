@@ -40,7 +40,20 @@ def recorded_workload(scenario: Scenario) -> WorkloadEntry | None:
 
 
 def has_leader(scenario: Scenario) -> bool:
-    return any("leader" in find_model(system.model).roles for system in scenario.systems.values())
+    return any(map(names_its_leader, scenario.systems.values()))
+
+
+def names_its_leader(entry: SystemEntry) -> bool:
+    return "leader" in find_model(entry.model).roles_with(entry.parameters)
+
+
+def quorum_systems(scenario: Scenario) -> list[str]:
+    """Return the systems of real programs that promise to work while a minority of their servers is down."""
+    return [
+        name
+        for name, entry in scenario.systems.items()
+        if entry.nodes > 2 and find_model(entry.model).needs_only_majority(entry.parameters)
+    ]
 
 
 def software_of(entry: SystemEntry) -> Software:

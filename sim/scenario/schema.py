@@ -354,6 +354,8 @@ class Nemesis(Section):
     """In most seeds, `auto` plays sequences of faults and load that are known to hurt services and protocols."""
     fitted: pydantic.StrictBool = False
     """The faults of `auto` on real programs wait for a target, and your own models of programs count as programs."""
+    elections: pydantic.StrictBool = False
+    """With `episodes`, clusters of real programs get changes of leader, and in some seeds lose a server for good."""
     at_calls: Probability = 0
     """The share of the crashes of `auto` that hit a real program right behind a file call, mostly a rare one."""
     every: Every = Constant(1 * SECOND)
@@ -438,6 +440,8 @@ class RecoveryEntry(Section):
     """When the run waits. A wait after `verify` shows only if it finds something, and never in the fingerprint."""
     back_off: pydantic.StrictBool = False
     """Make a hopeless wait cheap: probes and restarts get ever rarer, and a server that can never start ends it."""
+    with_majority: pydantic.StrictBool = False
+    """Require recovery even if a fault keeps servers down, as long as every system has a majority."""
 
 
 def _given_reason(reason: str) -> str:

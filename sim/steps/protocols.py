@@ -20,6 +20,13 @@ MALFORMED = (ValueError, LookupError, RecursionError, struct.error, h11.Protocol
 """What a decoder raises for bytes that are not of its protocol."""
 
 
+_KEY_HEADER = re.compile(rb"idempoten|dedup")
+_KEY_FIELD = re.compile(
+    rb"""(?ix) (?:^|["?&]) (?:[\w-]*(?:idempoten|dedup)[\w-]* | key | (?:request|event|message)_?id)
+    (?:"\s*:\s*"?|=) ([^"&,}\s]+)"""
+)
+
+
 class Utterance(NamedTuple):
     """A whole request or reply. Requests that differ only in their values have the same `kind`."""
 
@@ -29,6 +36,7 @@ class Utterance(NamedTuple):
     """Whether a transaction is open after this reply."""
     is_push: bool = False
     """Whether the server sent it unasked."""
+    idempotency_key: str = ""
 
 
 def as_text(data: bytes) -> str:
@@ -56,13 +64,19 @@ class Decoder:
 def decoder_for(first: bytes) -> Decoder:
     """Choose by the client's first bytes, so that any port will do."""
     if re.match(rb"[A-Z]+ \S+ HTTP/1\.", first):
-        return _Http()
+        return HttpDecoder()
     if re.match(rb"\*\d+\r\n\$", first):
         return _Redis()
     return _Postgres() if re.match(rb"(?s)\0\0..(\0\x03\0.|\x04\xd2\x16[/0])", first) else Decoder()
 
 
-class _Http(Decoder):
+def _idempotency_key(request: h11.Request, body: bytes) -> str:
+    """A header such as X-Request-Id is no key, because it only traces one attempt."""
+    headers = [value for name, value in request.headers if _KEY_HEADER.search(name)]
+    return b" ".join(headers or _KEY_FIELD.findall(request.target) + _KEY_FIELD.findall(body)).decode("latin-1")
+
+
+class HttpDecoder(Decoder):
     """Each message gets a parser of its own, because h11 would wait for the reply before the next request."""
 
     protocol = "HTTP"
@@ -72,18 +86,19 @@ class _Http(Decoder):
         self._parsers: dict[bool, tuple[h11.Connection, list[Any]]] = {}
 
     def requests(self, data: bytes) -> Iterator[Utterance]:
-        for head, body in self._messages(data, is_reply=False):
-            self._methods.append(head.method)
+        for head, body in self.messages(data, is_reply=False):
             line = as_text(head.method + b" " + head.target)
             ids = [b"(%b: %b)" % pair for pair in head.headers if pair[0].endswith((b"-id", b"idempotency-key"))]
             text = " ".join(filter(None, (line, as_text(body), *map(as_text, ids))))
-            yield Utterance(text, re.sub(r"[^/]*\d[^/]*", "*", line.partition("?")[0]))
+            kind = re.sub(r"[^/]*\d[^/]*", "*", line.partition("?")[0])
+            yield Utterance(text, kind, idempotency_key=_idempotency_key(head, body))
 
     def replies(self, data: bytes) -> Iterator[Utterance]:
-        for head, body in self._messages(data, is_reply=True):
+        for head, body in self.messages(data, is_reply=True):
             yield Utterance(f"{head.status_code} {as_text(body)}".rstrip())
 
-    def _messages(self, data: bytes, *, is_reply: bool) -> Iterator[tuple[Any, bytes]]:
+    def messages(self, data: bytes, *, is_reply: bool) -> Iterator[tuple[Any, bytes]]:
+        """Yield the head and the body of each message that `data` completes."""
         while data or is_reply in self._parsers:
             if is_reply not in self._parsers:
                 self._parsers[is_reply] = self._new_parser(is_reply=is_reply), []
@@ -95,6 +110,8 @@ class _Http(Decoder):
                 elif not isinstance(event, h11.InformationalResponse):
                     return
             del self._parsers[is_reply]
+            if not is_reply:
+                self._methods.append(events[0].method)
             yield events[0], b"".join(event.data for event in events[1:])
             data = parser.trailing_data[0]
 

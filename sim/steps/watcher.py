@@ -23,7 +23,6 @@ _TEXT_MAX = 400
 _WORD = re.compile(rb"(?<![A-Za-z0-9])[A-Za-z_]{3,}(?![A-Za-z0-9])")
 _STATUS_LINE = re.compile(rb"HTTP/1\.\d ([2-5]\d\d)")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
-_IDEMPOTENCY_KEY = re.compile(r'(?i)idempoten|dedup|"(key|(request|event|message)_?id)"')
 _SQL_CHANGE = re.compile(r"(?i)\b(insert\s+into|update|delete\s+from)\s+(?!set\b|of\b|skip\b|nowait\b)[\w.\"]+")
 
 
@@ -45,7 +44,7 @@ class Step:
     """The class of a reply, such as an HTTP status or whether it has rows."""
     commits: str = ""
     """For a COMMIT, the first change of its transaction."""
-    has_idempotency_key: bool = False
+    idempotency_key: str = ""
     file: str = ""
     new_file: str = ""
     """The new name, in a rename."""
@@ -97,8 +96,7 @@ class StepWatcher:
                 conversation.first_change = change[0]
         conversation.latest = step = Step(
             self._world.now, "request", node, name[:NAME_MAX].rstrip(), peer=end.peer, text=text, protocol=protocol,
-            connection_id=end.connection_id, commits=commits,
-            has_idempotency_key=protocol == "HTTP" and bool(_IDEMPOTENCY_KEY.search(commands[0].text)),
+            connection_id=end.connection_id, commits=commits, idempotency_key=commands[0].idempotency_key,
         )  # fmt: skip
         conversation.unanswered.extend(step for command in commands if command.kind)
         return step

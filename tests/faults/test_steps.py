@@ -46,7 +46,7 @@ def test_a_commit_names_the_first_change_of_its_transaction():
 def test_an_http_reply_without_a_length_is_a_step():
     head = b"POST /v1/orders/17?x=1 HTTP/1.1\r\nHost: a\r\nIdempotency-Key: k\r\nContent-Length: 2\r\n\r\n"
     request, reply = steps_of((True, head), (True, b"{}"), (False, b"HTTP/1.0 201 OK\r\n\r\n"), (False, b"body"))
-    assert (request.name, request.has_idempotency_key, reply.outcome) == ("POST /v1/orders/*", True, "201")
+    assert (request.name, bool(request.idempotency_key), reply.outcome) == ("POST /v1/orders/*", True, "201")
 
 
 def test_an_unknown_protocol_is_named_by_its_words_or_its_size():

@@ -5,7 +5,8 @@ import json
 import pytest
 
 from sim.recorded.files import BadRecording, Reply, read_recording
-from sim.recorded.session import MissingValue, Session, shape_of
+from sim.recorded.session import MissingValue, Session
+from sim.recorded.shapes import is_success, shape_of
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import load_text
 
@@ -118,12 +119,22 @@ def test_a_missing_value_names_its_line(read):
         replay(read("GET /a/{{id}}").requests)
 
 
-def test_an_error_in_a_200_is_no_acknowledgement():
-    def shape(body):
-        return shape_of(Reply(200, (), json.dumps(body)))
-
-    assert shape({"ok": True, "id": 1}) == shape({"ok": True, "id": 2}) != shape({"ok": False, "id": 2})
-    assert shape({"data": 1}) != shape({"data": None, "errors": []})
+@pytest.mark.parametrize(
+    ("usual", "found", "expected"),
+    [
+        ('{"ok": true, "id": 1}', '{"ok": true, "id": 2}', True),
+        ('{"ok": true, "id": 1}', '{"ok": true, "id": 2, "retried": 1}', True),
+        ('{"ok": true, "id": 1}', '{"ok": false, "id": 2}', False),
+        ('{"data": 1}', '{"data": null, "errors": []}', False),
+        ('{"data": {"order": {"id": 1}}}', '{"data": {"order": null}}', False),
+        ('{"status": "paid"}', '{"status": "pending"}', False),
+        ('{"message": "saved"}', '{"message": "saving has failed"}', False),
+        ("<p>Saved", "<p>An error has occurred", False),
+        ("<p>Saved 1", "<p>Saved 2", True),
+    ],
+)
+def test_an_error_in_a_200_is_no_acknowledgement(usual, found, expected):
+    assert is_success(shape_of(Reply(200, (), found)), [shape_of(Reply(200, (), usual))] * 2) == expected
 
 
 @pytest.mark.parametrize(

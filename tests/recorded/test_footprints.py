@@ -65,3 +65,19 @@ def test_an_external_effect_may_not_occur_more_often():
     assert not list(baseline().doubled_effects(Counter({"bank: POST /pay": 2}), 2))
     assert list(baseline().doubled_effects(Counter({"bank: POST /pay": 2}), 1))
     assert not list(baseline(["bank.POST /pay"]).doubled_effects(Counter({"bank: POST /pay": 2}), 1))
+
+
+def test_a_time_that_is_missing_is_a_difference_although_its_value_is_none():
+    def state(paid_at, locked_at="NULL"):
+        return {"db.orders": [{"paid_at": paid_at, "locked_at": locked_at}]}
+
+    runs = [[state("NULL"), state(f"2027-01-01 00:00:0{run}")] for run in (1, 2)]
+    learned = Baseline([Observation(states, idle=states[-1], restarted=states[-1]) for states in runs], [False], ())
+    assert learned.compare(state("2027-05-05 05:05:05", "2027-05-05 05:05:05"), 1, is_acknowledged=True) is None
+    assert learned.compare(state("NULL"), 1, is_acknowledged=True).variant == "lost"
+    assert learned.columns_left_out() == ["db.orders (paid_at, locked_at)"]
+
+
+def test_a_table_that_depends_on_the_pace_is_not_compared():
+    brisk = stores(2, 1, 80, log=3)
+    assert Baseline(baseline().observations, [False, False, True], (), brisk).varying == ["db.log", "db.parcels"]

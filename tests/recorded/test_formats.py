@@ -58,7 +58,7 @@ def har(*entries):
             'curl ^"http://h/a?b=1^&c=^%^20^" ^\r\n  --data-raw ^"^{^\\^"a^\\^":^\n\n1^}^" &\r\ncurl ^"http://h/b^"',
             ['POST /a?b=1&c=%20 {"a":\n1}', "GET /b"],
         ),
-        ('curl http://h/a ^\n -d "{""a"": \\"^\\"}"', ['POST /a {"a": "^"}']),
+        ('curl http://h/a ^\n -d "{""a"": \\"^\\"}"', ['POST /a {"a": ""}']),  # cmd.exe sees ^ outside quotes
         ("POST /a\n\nx\n\n>> out.json\n<> old.json", ["POST /a x"]),
         ("GET http://h\n  /a\n  ?b=1 HTTP/1.1", ["GET /a?b=1"]),
         ("GET /{{%a}}\n###\n@a = {{b}} c\n@b = b", ["GET /b%20c"]),

@@ -17,4 +17,4 @@ def build(system: System[Any]) -> None:
     put_command(system, command, system.parameters.client, client_environment={"SERVERS": ",".join(system.servers)})
 
 
-MODEL = replace(LISTS, build=build, roles={"leader": leader_by_output})
+MODEL = replace(LISTS, build=build, roles={"leader": leader_by_output}, needs_only_majority=lambda _: True)

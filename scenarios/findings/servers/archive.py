@@ -28,10 +28,12 @@ class Client:
 
     async def verify(self, history):
         streams = await (await self._stream()).streams_info()
+        if not streams and not history.ok("create") and not history.ok("send"):
+            return
         assert streams, "the stream is gone"
         purged = max((op.ended for op in history.ok("purge")), default=0)
         held, acknowledged = streams[0].state.messages, sum(op.began > purged for op in history.ok("send"))
-        assert held >= acknowledged, "acknowledged messages are lost"
+        assert held >= acknowledged or history.unknown("purge"), "acknowledged messages are lost"
         assert held <= acknowledged + len(history.unknown("send")), "purged messages are back"
 
     async def close(self):

@@ -1,9 +1,9 @@
 """Tries a fault after every step of a scenario.
 
-The scenario runs once without faults, and `listing.py` finds its distinct steps. `faults.py` gives the faults of each
-step. A trial is an ordinary scenario with one of them, which the scenario's own checks judge. If a trial passes, it is
-run again with a second restart, because some damage shows only then. That takes a run of its own, since a `verify`
-may change what it reads.
+`rehearsal.py` runs the scenario without faults, and `listing.py` finds its distinct steps. `faults.py` gives the
+faults of each step. A trial is an ordinary scenario with one of them, which the scenario's own checks judge. If a trial
+passes, it is run again with a second restart, because some damage shows only then. That takes a run of its own, since a
+`verify` may change what it reads.
 
 Trials wait in a heap, by the rank of their fault and then by their step's position in its row. So every operation gets
 its most promising faults early. Results are taken in that order too, so they do not depend on the number of workers.
@@ -16,16 +16,21 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field, replace
 from itertools import count
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
+from sim.execution.identity import current_code_version, own_modules_of
 from sim.execution.snapshots import BOOTED
 from sim.explore.case import SeededScenario
-from sim.explore.crashes.commands import CrashTestError
-from sim.explore.failure import CRASH_CHECK
-from sim.explore.steps.fault_free import BACKGROUND_NS, fault_free, recorded_requests, with_faults
+from sim.explore.steps.causes import finding_of, unexplained
+from sim.explore.steps.fault_free import with_faults
 from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, second_restart
+from sim.explore.steps.journal import Journal
 from sim.explore.steps.listing import BACKGROUND, START, Place, places_of
+from sim.explore.steps.rehearsal import rehearse
 from sim.explore.steps.result import StepFinding, StepResult, StepTest, Tally
 from sim.explore.steps.trials import Call, Failure, Outcome, Trial, free_snapshots, run_trial
+from sim.explore.sweeps.results import inputs_hash
 from sim.explore.workers.pool import WorkerPool, open_pool
 from sim.explore.workers.worker import new_campaign
 from sim.scenario.deployment import (
@@ -41,7 +46,6 @@ from sim.scenario.roles import external_servers, roles_of
 from sim.scenario.schema import Scenario
 from sim.world.units import MS, SECOND, format_count
 
-_ROUNDS_MAX = 3
 _RECOVERY_NS = 2 * SECOND
 """The time from the end of a fault to a second restart, and in which a second fault can come."""
 _SECOND_STEPS_MAX = 12
@@ -59,6 +63,10 @@ class _Attempt:
     faults: tuple[StepFault, ...] = field(compare=False)
 
     @property
+    def names(self) -> list[str]:
+        return [fault.name for fault in self.faults]
+
+    @property
     def name(self) -> str:
         last = self.faults[-1].name
         return last if len(self.faults) == 1 or last == "second-restart" else "second fault"
@@ -70,12 +78,19 @@ def step_test(
     executor: str = "serial",
     on_progress: Callable[[str], None] = lambda _: None,
     on_finding: Callable[[int, StepFinding], None] = lambda *_: None,
+    folder: Path | None = None,
 ) -> StepResult:
-    """Raise CrashTestError if the scenario cannot run. An interrupt returns what is known by then."""
+    """Raise CrashTestError if the scenario cannot run. An interrupt returns what is known by then.
+
+    `folder` gets the outcome of each trial, for `StepTest.resumes`, and the requests of a test suite.
+    """
+    test = test or StepTest()
+    journal = None if folder is None else Journal(folder / "trials.jsonl", _version_of(loaded), resumes=test.resumes)
     pool = open_pool(executor)
-    campaign = _Campaign(loaded, test or StepTest(), pool, on_progress, on_finding)
+    campaign = _Campaign(loaded, test, pool, journal, on_progress, on_finding)
     try:
-        campaign.run()
+        with TemporaryDirectory() as scratch:
+            campaign.run(folder or Path(scratch))
     except KeyboardInterrupt:
         campaign.result.interrupted = True
     finally:
@@ -85,20 +100,26 @@ def step_test(
     return campaign.result
 
 
+def _version_of(loaded: LoadedScenario) -> str:
+    return f"{inputs_hash(loaded)} {current_code_version(own_modules_of(loaded)).key}"
+
+
 class _Campaign:
     """One search under way."""
 
     _base: SeededScenario
+    _scenario: Scenario
 
     def __init__(
         self,
         loaded: LoadedScenario,
         test: StepTest,
         pool: WorkerPool,
+        journal: Journal | None,
         on_progress: Callable[[str], None],
         on_finding: Callable[[int, StepFinding], None],
     ) -> None:
-        self._loaded, self._test, self._pool = loaded.from_here(), test, pool
+        self._loaded, self._test, self._pool, self._journal = loaded.from_here(), test, pool, journal
         self._on_progress, self._on_finding = on_progress, on_finding
         scenario = loaded.scenario
         self.result = StepResult(name=scenario.name, seed=scenario.seed if test.seed is None else test.seed)
@@ -110,8 +131,14 @@ class _Campaign:
         self._undecided: Counter[str] = Counter()
         self._examples: dict[str, str] = {}  # for each reason in `_undecided`
 
-    def run(self) -> None:
-        recorded = self._record()
+    def run(self, folder: Path) -> None:
+        self._on_progress("running without faults")
+        rehearsal = rehearse(self._loaded, self.result.seed, self._id, folder)
+        self._base, recorded, self._scenario = rehearsal.case, rehearsal.outcome, rehearsal.case.load().scenario
+        self.result.notes += rehearsal.notes
+        self.result.untried += rehearsal.untried
+        # Recorded requests pause at the first fault.
+        self._busy_until_ns = 0 if self._is_recorded else rehearsal.busy_until_ns
         if recorded.failures:
             subject = _subject_of(recorded.failures[0], row="")
             self._add_finding(StepFinding(f"{subject} without any fault", recorded.failures, self._base, []))
@@ -128,12 +155,19 @@ class _Campaign:
                 if waiting and self._heap[0].priority[0] > waiting[0][0].priority[0]:
                     break
                 trial = self._trial_of(attempt := heapq.heappop(self._heap))
-                waiting.append((attempt, trial, self._pool.submit(run_trial, trial)))
+                waiting.append((attempt, trial, self._submit(trial)))
             if not waiting:
                 return
             attempt, trial, future = waiting.popleft()
             self._judge(attempt, trial, self._result_of(future, trial))
             self._show_progress()
+
+    def _submit(self, trial: Trial) -> Future[Outcome]:
+        if self._journal is None or (outcome := self._journal.outcome_of(trial)) is None:
+            return self._pool.submit(run_trial, trial)
+        future = Future[Outcome]()
+        future.set_result(outcome)
+        return future
 
     def _is_out_of_time(self) -> bool:
         return self._deadline is not None and time.monotonic() >= self._deadline
@@ -141,43 +175,14 @@ class _Campaign:
     def _result_of(self, future: Future[Outcome], trial: Trial) -> Outcome:
         return self._pool.result_with_retries(future, run_trial, trial) or Outcome(undecided="its worker died")
 
-    # The fault-free run.
-
-    def _record(self) -> Outcome:
-        """Run without faults. If a verb never succeeds, it may need what a later verb does, so add further rounds."""
-        self._on_progress("running without faults")
-        case = None
-        for rounds in range(1, _ROUNDS_MAX + 1):
-            if case == (case := fault_free(self._loaded, self.result.seed, rounds)):
-                break
-            recorded = self._run_fault_free(case)
-            if recorded.failures or not _never_succeeded(recorded.calls):
-                break
-        if self._is_recorded and recorded.calls and not recorded.failures:
-            needed_ns = recorded.calls[: recorded_requests(self._loaded)][-1].t_ns + 2 * BACKGROUND_NS
-            if needed_ns > self._base.duration_ns - self._base.settle_ns:  # the replies were slow
-                recorded = self._run_fault_free(with_faults(self._base, [], needed_ns))
-        self.result.notes += recorded.notes
-        if self._has_programs and (failing := _never_succeeded(recorded.calls)):
-            self.result.untried.append(f"a successful {' or '.join(failing)}: there was none without faults")
-        return recorded
-
-    def _run_fault_free(self, case: SeededScenario) -> Outcome:
-        self._base, recorded = case, run_trial(Trial(case, records_steps=True, campaign=self._id))
-        if recorded.failures and recorded.failures[0].kind.check == CRASH_CHECK:
-            raise CrashTestError(f"without any fault, the run stops: {recorded.failures[0].detail}")
-        return recorded
+    # The plan.
 
     @property
     def _is_recorded(self) -> bool:
-        return recorded_workload(self._loaded.scenario) is not None
-
-    @property
-    def _has_programs(self) -> bool:
-        return runs_programs(self._loaded.scenario)
+        return recorded_workload(self._scenario) is not None
 
     def _plan(self, recorded: Outcome) -> None:
-        scenario, result = self._base.load().scenario, self.result
+        scenario, result = self._scenario, self.result
         servers = server_names(scenario)
         self._systems = {node: system for system, nodes in servers.items() for node in nodes}
         self._systems |= dict.fromkeys(client_names(scenario), "clients")
@@ -186,15 +191,15 @@ class _Campaign:
         self._external, self._stores = frozenset(external_servers(scenario)), _stores_behind_services(scenario)
         self._timeout_ns = max((entry.timeout for entry in scenario.workload), default=SECOND)
         self._end_ns = scenario.duration - scenario.settle
-        self._busy_until_ns = 0 if self._is_recorded else self._end_ns  # recorded requests pause at the first fault
-        calls = [call for call in _calls_of(recorded) if call.t_ns < self._end_ns] if self._has_programs else []
+        calls = [call for call in _calls_of(recorded) if call.t_ns < self._end_ns] if runs_programs(scenario) else []
         self._first_call_ns = calls[0].t_ns if calls else 0
         faults = self._faults_for(recorded, [call.t_ns for call in calls])
         for name, places in places_of(recorded.steps, calls, self._systems, self._end_ns).items():
             for position, place in enumerate(places):
                 for fault in faults.at(place):
                     if fault.name in self._test.faults:
-                        rank = fault.rank(place) + _LOW_PRIORITY * (name in (START, BACKGROUND))
+                        is_minor = name in (START, BACKGROUND) or place.repetition > 0
+                        rank = fault.rank(place) + (_LOW_PRIORITY if is_minor else 0)
                         self._add(rank, position, place, (fault,))
             if planned := [place for place in places if place.planned]:
                 result.rows[name] = planned
@@ -218,6 +223,9 @@ class _Campaign:
             yield f"file calls and power cuts of {', '.join(stores)} (`role: store`, without a workload of its own)"
         if external := sorted({self._systems[node] for node in self._external}):
             yield f"crashes of {', '.join(external)} (`role: external`)"
+        patient = [node for node, timeouts in recorded.timeouts.items() if max(timeouts, default=0) > 60 * SECOND]
+        if names := sorted({self._systems[node] for node in patient if node in self._systems} - {"clients"}):
+            yield f"replies that are later than the timeouts of over 60s which {', '.join(names)} can set"
         if others := [name for name in FAULTS if name not in self._test.faults]:
             yield f"the faults {', '.join(others)}"
         if self._test.depth == 1:
@@ -248,11 +256,13 @@ class _Campaign:
         return Trial(case, self._base if can_branch else None, snapshot_ns, records_steps, self._id)
 
     def _judge(self, attempt: _Attempt, trial: Trial, outcome: Outcome) -> None:
-        if outcome.is_copy and any(self._finding_of(attempt, failure) is None for failure in outcome.failures[:1]):
+        if outcome.is_copy and unexplained(self.result, attempt.place, attempt.names, outcome.failures):
             straight = replace(trial, trunk=None)
             confirmed = self._result_of(self._pool.submit(run_trial, straight), straight)
             outcome = replace(confirmed, has_diverged=confirmed.fingerprint != outcome.fingerprint)
         self._note_snapshots(outcome)
+        if self._journal is not None:
+            self._journal.add(trial, outcome)
         place, tally = attempt.place, self.result.tallies[attempt.name]
         place.tried += 1
         tally.tried += 1
@@ -261,11 +271,14 @@ class _Campaign:
             self._report(attempt, trial.case, outcome.failures)
         if not outcome.failures and outcome.fingerprint and len(outcome.fired) < len(attempt.faults):
             tally.missed += 1
+            place.missed += 1
         elif outcome.undecided:  # a known failure does not decide a run either
             reason = outcome.undecided.partition(":")[0]
             self._undecided[reason] += 1
             self._examples.setdefault(reason, f"if {_phrase_of(attempt)}, {outcome.undecided}")
         elif not outcome.failures:
+            if len(attempt.faults) == 1:
+                place.survived.add(attempt.name)
             self._go_deeper(attempt, outcome)
 
     def _note_snapshots(self, outcome: Outcome) -> None:
@@ -299,35 +312,29 @@ class _Campaign:
 
     # Findings.
 
-    def _finding_of(self, attempt: _Attempt, failure: Failure) -> int | None:
-        """Failures of one kind have one cause if they follow the same operation, or a step of the same name."""
-        place = attempt.place
-        for number, finding in enumerate(self.result.findings, 1):
-            is_related = any(
-                other.row == place.row or (other.step.name, other.step.kind) == (place.step.name, place.step.kind)
-                for other in finding.places
-            )
-            if finding.failure.kind == failure.kind and (is_related or failure.kind.check in REQUEST_CHECKS):
-                return number
-        return None
-
     def _add_finding(self, finding: StepFinding) -> int:
         self.result.findings.append(finding)
         self._on_finding(len(self.result.findings), finding)
         return len(self.result.findings)
 
     def _report(self, attempt: _Attempt, case: SeededScenario, failures: tuple[Failure, ...]) -> None:
-        findings, place = self.result.findings, attempt.place
-        if (number := self._finding_of(attempt, failures[0])) is None:
-            subject = _subject_of(failures[0], place.row if self._first_call_ns else "")
-            number = self._add_finding(StepFinding(f"{subject} if {_phrase_of(attempt)}", failures, case, [place]))
-        else:
-            findings[number - 1].runs += 1
-            findings[number - 1].places += [place] * (number not in place.findings)
-        place.findings += [number] * (number not in place.findings)
+        place = attempt.place
+        if (new := unexplained(self.result, place, attempt.names, failures)) is not None:
+            sentence = f"{_subject_of(new, place.row if self._first_call_ns else '')} if {_phrase_of(attempt)}"
+            ordered = (new, *(failure for failure in failures if failure is not new))
+            place.findings.append(self._add_finding(StepFinding(sentence, ordered, case, [place])))
+            return
+        number = finding_of(self.result, place, attempt.names, failures[0])
+        assert number is not None
+        self.result.findings[number - 1].runs += 1
+        if number not in place.findings:
+            self.result.findings[number - 1].places.append(place)
+            place.findings.append(number)
 
     def conclude(self) -> None:
         result = self.result
+        if self._journal is not None and self._test.resumes:
+            result.notes.append(f"{format_count(self._journal.reused, 'run')} taken from the earlier search")
         for reason, runs in self._undecided.items():
             result.undecided.append(f"{format_count(runs, 'run')} had no verdict: {self._examples[reason]}")
         if self._heap and not result.interrupted:
@@ -368,11 +375,6 @@ def _subject_of(failure: Failure, row: str) -> str:
 
 def _phrase_of(attempt: _Attempt) -> str:
     return ", and then ".join(fault.phrase for fault in attempt.faults)
-
-
-def _never_succeeded(calls: Sequence[Call]) -> list[str]:
-    successful = {call.name for call in calls if call.has_succeeded}
-    return [name for name in dict.fromkeys(call.name for call in calls) if name not in successful]
 
 
 def _calls_of(recorded: Outcome) -> Sequence[Call]:

@@ -2,10 +2,12 @@
 
 A step belongs to the latest operation that began before it. Two steps of a row are the same if the same system makes
 them, to the same system, with the same name and outcome, and after a step of the same name. So a loop counts twice:
-its first pass, and all later ones. What also happens while the system is idle goes into a row of its own.
+its first pass, and the later ones, of which the next two are tried last. What also happens while the system is idle
+goes into a row of its own.
 """
 
 from bisect import bisect_right
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
@@ -16,6 +18,7 @@ from sim.steps.watcher import Step
 
 START: Final = "the start"
 BACKGROUND: Final = "background work"
+_REPETITIONS_MAX = 2
 
 
 @dataclass(eq=False)
@@ -28,10 +31,20 @@ class Place:
     """The next request or file call of the same caller."""
     is_variant: bool = False
     """Whether an earlier place of the row differs only in the step before it."""
+    repetition: int = 0
+    """How often its operation has made the same step before."""
     planned: int = 0
     tried: int = 0
+    missed: int = 0
+    """The runs in which a fault found nothing to hit."""
     failed: int = 0
     findings: list[int] = field(default_factory=list)
+    survived: set[str] = field(default_factory=set)
+    """The names of the single faults that have passed here."""
+
+    @property
+    def was_hit(self) -> bool:
+        return self.tried > self.missed
 
 
 def caller_of(step: Step) -> str:
@@ -44,11 +57,12 @@ def places_of(
     """Return the rows by name. `systems` names the system of each node. Steps from `end_ns` on are left out."""
     steps = [step for step in steps if step.t_ns < end_ns and not _only_prepares(step)]
     keys = _keys_of(steps, systems)
-    idle_from_ns = max(end_ns - BACKGROUND_NS, calls[-1].t_ns + BACKGROUND_NS) if calls else end_ns
+    idle_from_ns = max((calls[-1].t_ns + end_ns) // 2, calls[-1].t_ns + BACKGROUND_NS) if calls else end_ns
     idle = {key for step, key in zip(steps, keys, strict=True) if step.t_ns >= idle_from_ns}
     times = [call.t_ns for call in calls]
     rows: dict[str, dict[tuple[str, ...], Place]] = {START: {}, **{call.name: {} for call in calls}, BACKGROUND: {}}
     seen: set[tuple[str, ...]] = set()
+    made: Counter[tuple[int, tuple[str, ...]]] = Counter()  # by the number of the call, and the key
     waiting: dict[str, list[Place]] = {}  # by caller, the places that lack their `following`
     for step, key in zip(steps, keys, strict=True):
         if step.kind != "reply":
@@ -61,8 +75,10 @@ def places_of(
             continue  # it comes again later, where a trial can start from the snapshot
         else:
             row = BACKGROUND if key in idle else calls[begun - 1].name if begun else START
-        if key not in rows.setdefault(row, {}):
-            rows[row][key] = place = Place(step, row, is_variant=(row, *key[:-1]) in seen)
+        repetition = 0 if not calls or row in (START, BACKGROUND) else min(made[begun, key], _REPETITIONS_MAX)
+        made[begun, key] += 1
+        if (numbered := (*key, str(repetition))) not in rows.setdefault(row, {}):
+            rows[row][numbered] = place = Place(step, row, is_variant=(row, *key[:-1]) in seen, repetition=repetition)
             seen.add((row, *key[:-1]))
             waiting.setdefault(caller_of(step), []).append(place)
     return {name: list(places.values()) for name, places in rows.items() if places}
@@ -81,6 +97,7 @@ def _keys_of(steps: Sequence[Step], systems: Mapping[str, str]) -> list[tuple[st
     for step in steps:
         caller = caller_of(step)
         before[step] = before.get(step.request, "") if step.kind == "reply" else latest.get(caller, "")
-        keys.append((systems[step.node], systems.get(step.peer, ""), step.kind, step.name, step.outcome, before[step]))
+        ends, commits = (systems[step.node], systems.get(step.peer, "")), (step.request or step).commits
+        keys.append((*ends, step.kind, step.name, commits, step.outcome, before[step]))
         latest[caller] = f"{step.name} {step.outcome}"
     return keys

@@ -17,6 +17,7 @@ class StepTest:
     depth: int = 1
     seed: int | None = None
     time_limit_s: float | None = None
+    resumes: bool = False
 
 
 @dataclass

@@ -19,6 +19,7 @@ from sim.execution.snapshots import BOOTED, snapshots_enabled
 from sim.explore.case import SeededScenario
 from sim.explore.failure import failure_of_crash
 from sim.explore.steps.recorder import record_steps
+from sim.explore.steps.suite import Exchanges, HarEntry
 from sim.explore.workers.watchdog import OutOfTime, Watchdog
 from sim.explore.workers.worker import RUN_TIMEOUT_S, exclusive_run
 from sim.programs.containers.pins import Pins
@@ -81,6 +82,8 @@ class Outcome:
     clients: tuple[str, ...] = ()
     timeouts: dict[str, tuple[int, ...]] = field(default_factory=dict)
     """By node, the timeouts that its programs were seen to set."""
+    exchanges: tuple[HarEntry, ...] = ()
+    """The HTTP requests of a test suite."""
 
 
 class _Snapshot:
@@ -182,7 +185,11 @@ def _run_straight(trial: Trial) -> Outcome:
     try:
         with Watchdog(RUN_TIMEOUT_S), infrequent_gc():
             running = Running(trial.case.load(), trial.case.seed, keep_trace=False)
-            return _finish(running, record_steps(running.world, of_models=True) if trial.records_steps else None)
+            if not trial.records_steps:
+                return _finish(running, None)
+            entries = Exchanges(running.world).entries if running.scenario.tests else []
+            outcome = _finish(running, record_steps(running.world, of_models=True))
+            return replace(outcome, exchanges=tuple(entries))
     except OutOfTime:
         return _OUT_OF_TIME
 

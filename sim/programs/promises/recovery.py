@@ -4,6 +4,7 @@ A slow recovery is no violation, so the run goes on until all is well or a limit
 with their workload at a low rate.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -69,8 +70,9 @@ class Recovery:
         limit_ns: int,
         *,
         backs_off: bool = False,
+        with_majority: bool = False,
     ) -> None:
-        self._backs_off = backs_off
+        self._backs_off, self._with_majority = backs_off, with_majority
         self._loops: dict[str, CrashLoop] = {}
         self._world, self._scripts, self._faults = world, scripts, faults
         self._timeouts_ns = {script.client: script.timeout_ns for own in scripts.values() for script in own}
@@ -80,7 +82,11 @@ class Recovery:
         self._began_ns = self._waited_until_ns = world.now
 
     def _servers(self) -> "dict[Node, Health]":
-        return {node: health for node, health in health_of_servers(self._world).items() if node.system in self._scripts}
+        return {
+            node: health
+            for node, health in health_of_servers(self._world).items()
+            if node.system in self._scripts and not (self._with_majority and node.crash_faults)
+        }
 
     def _rows(self, system: str) -> list[OperationRow]:
         nodes = self._world.nodes
@@ -126,8 +132,13 @@ class Recovery:
         return Verdict(NAME, "unknown", detail, "liveness")
 
     def _gone_for_good(self) -> list[str]:
-        """Return the nodes that a fault keeps down. Nothing is promised without them."""
-        return [name for name, node in self._world.nodes.items() if node.crash_faults and not node.is_client]
+        """Return the nodes that a fault keeps down, if nothing is promised without them."""
+        servers = [node for node in self._world.nodes.values() if not node.is_client]
+        gone = [node for node in servers if node.crash_faults]
+        sizes, losses = Counter(node.system for node in servers), Counter(node.system for node in gone)
+        if self._with_majority and all(2 * lost < sizes[system] for system, lost in losses.items()):
+            return []
+        return [node.name for node in gone]
 
     def wait(self) -> Iterator[int]:
         """Yield times to run until, for as long as something has not recovered and still may."""
@@ -314,6 +325,8 @@ class Recovery:
             return nothing_judged(NAME, f"a fault keeps {', '.join(gone)} down", "liveness")
         troubles, unsure = self._troubles(), [problem for problem in self._problems if not problem.variant]
         when = f"faults ended at {format_ns(self._healed_ns)}" if self._faults else "there was no fault"
+        if down := [name for name, node in self._world.nodes.items() if node.crash_faults and not node.is_client]:
+            when = f"only {', '.join(down)} stays down" if len(down) == 1 else f"only {', '.join(down)} stay down"
         if not troubles:
             return self._success(when, has_excuses=bool(unsure))
         first, *others = (f"{one.subject} {one.text}" for one in dict.fromkeys((*troubles, *unsure)))

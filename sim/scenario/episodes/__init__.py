@@ -10,7 +10,8 @@ from typing import Final
 
 from sim.faults.kinds import NETWORK_FAULTS
 from sim.scenario import auto
-from sim.scenario.deployment import client_names, may_share_boot, runs_programs, software_of
+from sim.scenario.deployment import client_names, may_share_boot, quorum_systems, runs_programs, software_of
+from sim.scenario.episodes.clusters import LostServer, RealElections
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.episodes.protocols import Elections
 from sim.scenario.episodes.services import Dense, LongOutage, Mixed
@@ -21,6 +22,7 @@ from sim.scenario.schema import Scenario
 SEEDS_A_BOOT: Final = 16
 _FOR_PROGRAMS = (None, Mixed, Dense, Mixed, LongOutage, Dense, Mixed, Dense)
 _WITH_FURTHER_KINDS = (None, Mixed, None, Dense, None, LongOutage)  # only independent faults have those of `also`
+_FOR_CLUSTERS = (None, Mixed, RealElections, Dense, LostServer, RealElections, LongOutage, Mixed, None, Dense)
 _FOR_MODELS = (Elections, None)
 
 
@@ -31,6 +33,8 @@ def _playbook(scenario: Scenario, seed: int, outages: list[Outage]) -> Playbook 
     styles: tuple[type[Playbook] | None, ...] = _FOR_MODELS
     if any(software_of(entry) not in ("actors", "maelstrom") for entry in scenario.systems.values()):
         styles = _WITH_FURTHER_KINDS if scenario.nemesis.also else _FOR_PROGRAMS
+        if scenario.nemesis.elections and quorum_systems(scenario) and not scenario.nemesis.also:
+            styles = _FOR_CLUSTERS
     elif auto.draws_for_programs(scenario):  # Maelstrom's nodes are slow to start, and have no connections
         return None
     style = styles[seed % len(styles)]

@@ -9,7 +9,7 @@ from sim.faults.fault import FAULTS, YamlOptions
 from sim.faults.kinds import expanded, kinds_of
 from sim.model import find_model
 from sim.scenario.auto import allowed_kinds
-from sim.scenario.deployment import client_names, servers_for_faults
+from sim.scenario.deployment import client_names, names_its_leader, servers_for_faults
 from sim.scenario.nemesis import FAULTS_MAX, Outage, exceeds_max_down, max_down_of, outage_of
 from sim.scenario.planned import PlannedFault
 from sim.scenario.roles import roles_of
@@ -170,11 +170,7 @@ class Playbook(ABC):
     def leader_of(self, system: str) -> str:
         """Return a selector of the leader, or of some server if the model does not tell."""
         guess = self.random.choice(self.servers[system])
-        return (
-            self.scoped(system, "leader")
-            if "leader" in find_model(self.scenario.systems[system].model).roles
-            else guess
-        )
+        return self.scoped(system, "leader") if names_its_leader(self.scenario.systems[system]) else guess
 
     def split_clients(self) -> tuple[Sequence[str], Sequence[str]]:
         order = self.random.shuffled(self.clients)

@@ -3,6 +3,7 @@
 import json
 import os
 import sqlite3
+import threading
 import time
 import uuid
 from contextlib import closing, suppress
@@ -53,6 +54,8 @@ class Web(Handler):
     is_broken = False
 
     def do_GET(self):
+        if Web.is_broken and mistake("drops"):
+            return
         with database() as db:
             db.execute("insert into visits values (?)", [self.path])
             found = db.execute("select item from orders where token = ?", [self.path.split("/")[-1]]).fetchall()
@@ -73,15 +76,18 @@ class Web(Handler):
             db.execute("insert into parcels values (?, ?)", [number, item])
             db.commit()
         self.answer(201, {"token": token})
+        if mistake("late-work"):
+            threading.Timer(8, lambda: post("http://bank:8000/receipts", {})).start()
 
     def charge(self, item, token):
-        headers = {} if mistake("no-key") else {"Idempotency-Key": token}
-        for _ in range(3):
+        for attempt in range(3):
+            key = f"{token}-{attempt}" if mistake("new-key") else token
+            headers = {"X-Request-Id": uuid.uuid4().hex} | ({} if mistake("no-key") else {"Idempotency-Key": key})
             with suppress(OSError, HTTPException):
-                return post("http://bank:8000/charges", {"item": item}, **headers)
+                return post("http://bank:8000/charges", {"item": item, "note": "x" * 500}, **headers)
             if mistake("hangs"):
                 time.sleep(1e6)
-            Web.is_broken = mistake("stays-broken")
+            Web.is_broken = mistake("stays-broken") or mistake("drops")
         return None
 
 

@@ -40,6 +40,8 @@ def test_the_correct_service_passes_although_it_has_logs_times_and_random_tokens
             "takes effect twice if the reply of bank to `POST /charges` is lost",
         ),
         ("no-key", "slow-reply", "no-double-effect", "the reply of bank to `POST /charges` is 1.5s late"),
+        ("new-key", "lost-reply", "no-double-effect", "takes effect twice"),
+        ("drops", "lost-reply", "healthy", "GET /orders/* gets no reply although all systems are ready"),
         ("hangs", "lost-request", "request-ends", "POST /orders gets neither an answer nor an error"),
         ("stays-broken", "lost-reply", "healthy", "GET /orders/* gets status 500 although all systems are ready"),
     ],
@@ -56,6 +58,24 @@ def test_a_finding_shows_its_rows_and_one_line_ignores_a_table(project):
     assert "web/n1.shop.db.attempts_to_pay: as after the whole request" in finding.failure.because
     assert "  missing: item=book" in finding.failure.because
     assert seedstorm.run(finding.case.load().with_({"workload.0.requests.ignore": "attempts_*"})).verdict == "pass"
+
+
+def test_work_that_begins_long_after_its_request_has_steps(project):
+    result = search(project, "late-work", "lost-request")
+    assert "POST /receipts" in {place.step.name for place in result.places if place.was_hit}
+
+
+def test_the_requests_of_a_test_suite_get_the_same_checks(project, sim):
+    (project / "suite.py").write_text(
+        "import stepshop, urllib.request\n"
+        "token = stepshop.post('http://web:8000/orders', {'item': 'book'})['token']\n"
+        "urllib.request.urlopen('http://web:8000/orders/' + token).read()\n"
+    )
+    text = (project / "shop.yaml").read_text().replace("MISTAKE: none", "MISTAKE: no-key").partition("workload:")[0]
+    (project / "suite.yaml").write_text(text + "tests: {singleton: python suite.py}\n")
+    status, text = sim("crash", "app/suite.yaml", "--faults", "lost-reply")
+    assert (status, "1. POST /orders takes effect twice" in text, "a replay of 2 requests" in text) == (1, True, True)
+    assert sim("run", "runs/shop/crash/finding-1.yaml")[0] == 1
 
 
 def test_requests_that_change_nothing_are_no_pass(project):

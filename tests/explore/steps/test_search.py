@@ -8,8 +8,10 @@ from xml.etree import ElementTree
 import pytest
 
 import sim as seedstorm
+from sim.execution.identity import current_code_version
 from sim.explore.steps import campaign, trials
 from sim.explore.steps.campaign import step_test
+from sim.explore.steps.fault_free import fault_free
 from sim.explore.steps.result import StepTest
 from tests.programs.linux.running import needs_linux
 
@@ -91,6 +93,17 @@ def test_workers_find_the_same(sim):
     assert (serial["findings"], serial["steps"]) == (parallel["findings"], parallel["steps"])
 
 
+def test_a_resumed_search_repeats_no_run_unless_the_program_has_changed(sim, project):
+    (project / "changing.py").write_text("from stepshop import counter\n")
+    words = ("crash", "app/counter.yaml", "--set", IN_PLACE, "--set", "systems.store.parameters.main=changing:counter")
+    first, resumed = (json.loads(sim(*words, *KILL, "--json", *more)[1]) for more in ((), ("--resume",)))
+    assert (first["findings"], first["steps"]) == (resumed["findings"], resumed["steps"])
+    assert f"{first['runs']['kill']['tried']} runs taken from the earlier search" in resumed["notes"]
+    (project / "changing.py").write_text("from stepshop import counter\nprint()\n")
+    current_code_version.cache_clear()
+    assert "0 runs taken from the earlier search" in json.loads(sim(*words, *KILL, "--json", "--resume")[1])["notes"]
+
+
 def test_an_exhausted_budget_is_no_pass(sim):
     status, text = sim("crash", "app/counter.yaml", "--for", "1ms")
     assert (status, "the time was over" in text, "0 of " in text) == (2, True, True)
@@ -113,7 +126,7 @@ def test_the_steps_of_a_model_are_its_messages_and_disk_writes():
 
 def test_recording_steps_changes_no_run():
     loaded = seedstorm.load(ROOT / "scenarios/raft/partition.yaml")
-    case = campaign.fault_free(loaded, 1)
+    case = fault_free(loaded, 1)
     recorded = trials.run_trial(trials.Trial(case, records_steps=True))
     assert recorded.steps
     assert recorded.fingerprint == seedstorm.run(case.load()).fingerprint

@@ -1,0 +1,49 @@
+"""Decides which failures have one cause, so that they are reported as one finding."""
+
+from collections.abc import Sequence
+
+from sim.explore.steps.listing import Place, caller_of
+from sim.explore.steps.result import StepResult
+from sim.explore.steps.trials import Failure
+from sim.scenario.deployment import REQUEST_CHECKS
+
+
+def finding_of(result: StepResult, place: Place, faults: Sequence[str], failure: Failure) -> int | None:
+    """Return the number of the finding that explains a failure after the named faults, if there is one.
+
+    It must have the same kind and as many faults. It must also follow a step of the same name, or lie in the same
+    window of the same operation. The kinds of recorded requests name their request, so any other operation counts too.
+    """
+    row = result.rows.get(place.row, [])
+    for number, finding in enumerate(result.findings, 1):
+        if finding.failure.kind != failure.kind or len(finding.case.faults) != len(faults):
+            continue
+        for other in finding.places:
+            if other.row == place.row and not _is_safe_between(row, place, other, faults[0]):
+                return number
+            if other.row != place.row and failure.kind.check in REQUEST_CHECKS:
+                return number
+            if _name_of(other) == _name_of(place):
+                return number
+    return None
+
+
+def unexplained(result: StepResult, place: Place, faults: Sequence[str], failures: Sequence[Failure]) -> Failure | None:
+    """Return the failure of a run that begins a new finding. A known cause must not hide another kind of failure."""
+    if failures and finding_of(result, place, faults, failures[0]) is None:
+        return failures[0]
+    reported = {failure.kind for finding in result.findings for failure in finding.failures}
+    return next((failure for failure in failures if failure.kind not in reported), None)
+
+
+def _name_of(place: Place) -> tuple[str, ...]:
+    return place.step.name, place.step.kind, place.step.commits
+
+
+def _is_safe_between(row: Sequence[Place], place: Place, other: Place, fault: str) -> bool:
+    """Whether the same caller has survived the fault at a step between the two, where nothing else has failed."""
+    low, high = sorted((row.index(place), row.index(other)))
+    return any(
+        fault in between.survived and not between.failed and caller_of(between.step) == caller_of(place.step)
+        for between in row[low + 1 : high]
+    )

@@ -1,0 +1,44 @@
+"""Failures are merged only if they can have one cause."""
+
+import json
+
+from sim.execution.known import NamedFailure
+from sim.explore.case import SeededScenario
+from sim.explore.steps.causes import finding_of, unexplained
+from sim.explore.steps.listing import Place, places_of
+from sim.explore.steps.result import StepFinding, StepResult
+from sim.explore.steps.trials import Call, Failure
+from sim.steps.watcher import Step
+from sim.world.units import SECOND
+
+LOST, STUCK = Failure(NamedFailure("verify", "lost"), ""), Failure(NamedFailure("recovery", "stuck"), "")
+
+
+def search_with_one_finding():
+    row = [Place(Step(number, "request", "n1", name), "put") for number, name in enumerate("abc")]
+    finding = StepFinding("", (LOST,), SeededScenario(json.dumps({"faults": [{}]}), 1), [row[0]])
+    return StepResult(name="", seed=1, rows={"put": row}, findings=[finding]), row
+
+
+def test_a_step_that_survives_the_fault_separates_two_causes():
+    result, (_, between, last) = search_with_one_finding()
+    assert finding_of(result, last, ["kill"], LOST) == 1
+    between.survived.add("kill")
+    assert (finding_of(result, last, ["kill"], LOST), finding_of(result, last, ["power-cut"], LOST)) == (None, 1)
+
+
+def test_a_failure_that_needs_two_faults_has_another_cause():
+    result, row = search_with_one_finding()
+    assert finding_of(result, row[1], ["kill", "second-restart"], LOST) is None
+
+
+def test_a_reported_failure_does_not_hide_another_in_the_same_run():
+    result, row = search_with_one_finding()
+    assert [unexplained(result, row[1], ["kill"], failures) for failures in ([LOST], [LOST, STUCK])] == [None, STUCK]
+
+
+def test_commits_of_different_changes_and_the_first_passes_of_a_loop_are_distinct_steps():
+    commits = ["insert into a", *["insert into b"] * 6]
+    steps = [Step(10 + n, "request", "n1", "COMMIT", peer="n2", commits=text) for n, text in enumerate(commits)]
+    (row,) = places_of(steps, [Call(1, "put", has_succeeded=True)], {"n1": "web", "n2": "db"}, 10 * SECOND).values()
+    assert [(place.step.commits[-1], place.repetition) for place in row] == [("a", 0), ("b", 0), ("b", 1), ("b", 2)]
