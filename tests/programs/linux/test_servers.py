@@ -10,6 +10,7 @@ import pytest
 
 from sim import load, run
 from sim.cli import main
+from sim.model import find_model
 from sim.programs import find_program
 from sim.scenario.loader import LoadedScenario
 from tests.campaign import soak_only
@@ -20,7 +21,8 @@ pytestmark = [pytest.mark.slow, needs_linux]
 
 FOLDER = Path(__file__).parents[3] / "scenarios" / "servers"
 BINARIES = {"redis": "redis-server", "postgres": "initdb", "etcd": "etcd", "nats": "nats-server"}
-NAMES = sorted(path.stem for path in FOLDER.glob("*.yaml"))
+ADMINS = sorted(path.stem for path in FOLDER.glob("*-admin.yaml"))
+NAMES = sorted({path.stem for path in FOLDER.glob("*.yaml")} - {*ADMINS})
 REPORTS = {"etcd-14370": "etcd-3.4.16", "valkey-1148": "valkey", "nats-7549": "nats-2.12.1", "nats-7567": "nats-2.12.1"}
 COSTLY = (
     *REPORTS, "kafka-acks-one", "kafka-power-cut", "kafka-unclean-election", "mongodb-rollback", "mongodb-stale-reads",
@@ -45,6 +47,16 @@ def assert_as_expected(scenario: LoadedScenario) -> None:
 @pytest.mark.parametrize("name", [pytest.param(name, marks=[soak_only] * (name in COSTLY)) for name in NAMES])
 def test_a_scenario_does_what_it_expects_and_passes_with_its_remedy(name: str) -> None:
     assert_as_its_comments_say(path_of(name))
+
+
+@pytest.mark.parametrize("name", ADMINS)
+def test_each_administrative_operation_of_a_recipe_succeeds(name: str) -> None:
+    scenario = load(path_of(name))
+    (system,) = scenario.scenario.systems.values()
+    result = run(scenario)
+    assert result.verdict == "pass"
+    assert {op.outcome for op in result.history} == {"ok"}
+    assert {op.f for op in result.history} == set(find_model(system.model).with_parameters(system.parameters).all_verbs)
 
 
 @soak_only
