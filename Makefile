@@ -7,7 +7,7 @@ PINS   := --constraint constraints.txt
 JOBS   ?= auto
 SEEDS  ?= 20000
 
-.PHONY: docs demo images servers test slow-tests lint newest lock bench bench-rivals judge-go judge-libuv soak notebooks schema clean
+.PHONY: docs demo images servers test slow-tests lint newest lock bench bench-rivals judge-go nightly wheel soak notebooks schema clean
 
 $(VENV)/.ready: pyproject.toml constraints.txt
 	$(PYTHON) -m venv $(VENV)
@@ -63,6 +63,9 @@ lint: $(VENV)/.tools  ## style and types
 docs: $(VENV)/.tools  ## build the site in site/; a broken link or anchor is an error
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
 
+wheel: $(VENV)/.tools  ## build the source archive, and from it a manylinux wheel, in dist/
+	PYTHON=$(abspath $(BIN))/python .ci/wheel build dist
+
 newest:  ## lint and test with the newest version of every dependency, in an environment of its own
 	rm -rf .venv-newest
 	$(MAKE) VENV=.venv-newest PINS= lint test
@@ -82,10 +85,7 @@ bench-rivals: $(VENV)/.tools  ## installs other simulators into an environment o
 	$(BIN)/python -m benchmarks rivals $(ARGS)
 
 judge-go: $(VENV)/.ready  ## the tests of the installed Go's os, net, syscall and time, on a node; not as root
-	$(BIN)/python -m benchmarks.judges go $(ARGS)
-
-judge-libuv: $(VENV)/.ready  ## libuv's tests on a node; not as root: make judge-libuv LIBUV=SOURCE_FOLDER
-	$(BIN)/python -m benchmarks.judges libuv --source "$(LIBUV)" $(ARGS)
+	$(BIN)/python -m benchmarks.judges $(ARGS)
 
 soak: $(VENV)/.tools  ## long campaigns, hours: tests with all seeds and mutants, twenty seeds of each scenario, CPython's tests on a node, the engine's laws, false alarms (both go on where they were stopped), bugs found, checkers
 	SEEDSTORM_SOAK=1 $(BIN)/python -m pytest -n $(JOBS) -q

@@ -1,1 +1,1 @@
-"""Other projects' tests as judges of the simulated kernel: those of Go and of libuv."""
+"""The tests of the installed Go's standard library, as judges of the simulated kernel."""

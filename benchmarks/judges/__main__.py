@@ -1,4 +1,4 @@
-"""Runs the tests of Go or of libuv, each on a node of its own, and prints a table of the outcomes.
+"""Runs the tests of Go's standard library, each on a node of its own, and prints a table of the outcomes.
 
 The exit status is 1 if a test fails that `known.txt` does not explain. No test runs on this machine itself.
 """
@@ -12,7 +12,7 @@ from collections import Counter
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from benchmarks.judges.suites import Suite, build_go, build_libuv
+from benchmarks.judges.suites import Suite, build_go
 from sim import run
 from sim.scenario.loader import load_text
 from sim.world.crash_site import ModelCrash
@@ -28,11 +28,10 @@ def is_known(test: str) -> bool:
     return any(fnmatchcase(test, pattern) for line in lines for pattern in line.split())
 
 
-def on_node(folder: Path, suite: Suite, command: str) -> list[str]:
+def on_node(folder: Path, command: str) -> list[str]:
     """Return what a command prints, then its exit status, then the calls that were refused."""
     parameters = {
         "command": ["sh", "-c", f'({command}); status=$?; echo; echo "exit status $status"'],
-        "image": suite.image,
         "supervisor": "never",
         "cpus": 2,
     }
@@ -48,14 +47,14 @@ def on_node(folder: Path, suite: Suite, command: str) -> list[str]:
 def judge(folder: Path, suite: Suite, patterns: list[str]) -> Counter[str]:
     """Run a suite, and print each wrong result to standard error."""
     counts: Counter[str] = Counter()
-    listing = on_node(folder, suite, suite.list_command)
+    listing = on_node(folder, suite.list_command)
     if listing[-1:] != [_PASSED]:
         sys.exit("\n".join([f"cannot list the tests of {suite.name}:", *listing]))
     for test in re.findall(suite.test_pattern, "\n".join(listing[:-1]), re.MULTILINE):
         name = f"{suite.name}.{test}"
         if patterns and not any(fnmatchcase(name, pattern) for pattern in patterns):
             continue
-        lines = on_node(folder, suite, suite.test_command.format(test))
+        lines = on_node(folder, suite.test_command.format(test))
         if any(re.search(suite.skip_pattern, line) for line in lines):
             counts["skipped"] += 1
         elif lines[-1:] == [_PASSED]:
@@ -72,18 +71,14 @@ def judge(folder: Path, suite: Suite, patterns: list[str]) -> Counter[str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.judges", description=__doc__)
-    parser.add_argument("project", choices=("go", "libuv"))
-    parser.add_argument("--source", type=Path, help="libuv's source folder, as from `apt-get source libuv1`")
     parser.add_argument("--build", type=Path, default=Path("build/judges"), help="where the tests are compiled")
     parser.add_argument("--only", nargs="+", default=[], metavar="PATTERN", help="such as 'net.TestDial*'")
     options = parser.parse_args()
     if os.geteuid() == 0:
         parser.error("other projects' tests must not run as root; use an ordinary user")
-    if options.project == "libuv" and not (options.source and (options.source / "test" / "run-tests.c").exists()):
-        parser.error("name libuv's source folder: make judge-libuv LIBUV=FOLDER")
-    folder = options.build.resolve() / options.project
+    folder = options.build.resolve() / "go"
     folder.mkdir(parents=True, exist_ok=True)
-    suites = build_go(folder) if options.project == "go" else build_libuv(folder, options.source.resolve())
+    suites = build_go(folder)
     print("| suite | tests |", *(f"{column} |" for column in COLUMNS))
     print("|---" * (len(COLUMNS) + 2) + "|")
     wrong = 0

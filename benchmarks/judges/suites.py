@@ -1,4 +1,4 @@
-"""Builds the outside tests from sources that the user has, and says how to run each on a node."""
+"""Compiles the tests that come with the installed Go, and says how to run each on a node."""
 
 import os
 import shutil
@@ -22,7 +22,6 @@ class Suite(NamedTuple):
     """Finds the names in the output of `list_command`."""
     skip_pattern: str
     """Matches the output of a test that has skipped itself."""
-    image: str = ""
 
 
 def build_go(folder: Path) -> list[Suite]:
@@ -39,12 +38,3 @@ def build_go(folder: Path) -> list[Suite]:
         shutil.rmtree(folder / part, ignore_errors=True)
         shutil.copytree(root / part, folder / part, symlinks=True)
     return suites
-
-
-def build_libuv(folder: Path, source: Path) -> list[Suite]:
-    """Compile libuv's tests with CMake. They find their fixtures on the node's disk."""
-    for arguments in (("-S", source, "-B", folder / "libuv"), ("--build", folder / "libuv", "-t", "uv_run_tests_a")):
-        subprocess.run(["cmake", *arguments], stdout=subprocess.DEVNULL, check=True)
-    shutil.copytree(source / "test" / "fixtures", folder / "disk" / "test" / "fixtures", dirs_exist_ok=True)
-    start = "exec /app/libuv/uv_run_tests_a"
-    return [Suite("libuv", f"{start} --list", f"{start} {{}}", r"^\w+", r"^ok .*# SKIP", image="disk")]

@@ -144,7 +144,11 @@ def _world_setting(scenario: Scenario, keep_trace: bool | range, is_reseedable: 
         rule=_base_rule(network),
         fifo=network.fifo,
         loopback=network.loopback,
-        disk=replace(PROFILES[scenario.machines.disk], filesystem=scenario.machines.filesystem),
+        disk=replace(
+            PROFILES[scenario.machines.disk],
+            filesystem=scenario.machines.filesystem,
+            commit_interval_ns=scenario.machines.commit_interval,
+        ),
         restart_after=scenario.machines.restart,
         keep_trace=keep_trace,
         reseeds=tuple((entry.at, entry.seed) for entry in scenario.reseed),

@@ -216,6 +216,8 @@ class MachinesEntry(Section):
 
     By default `command:` has `ext4`, and `main:` a simpler disk that counts space in bytes and syncs whole files.
     """
+    commit_interval: Duration | None = None
+    """On ext4, changes of names and sizes become durable within this time. Without it, they take 5 to 30 s."""
     clock: ClockEntry = ClockEntry()
     """The errors of the clocks."""
     restart: Duration = 1 * SECOND

@@ -66,6 +66,7 @@ DEFAULTS: Final = (
     Default(3, "nemesis.fitted", False, True, "`auto` skips few faults.", _is_auto),
     Default(3, "nemesis.elections", False, True, "`auto` changes the leaders of real clusters too.", _is_auto),
     Default(3, "tests.must_pass", "always", "after-faults", "A test suite may fail during a fault.", _is_singleton),
+    Default(3, "machines.commit_interval", None, "5s", "ext4 commits its journal as Linux does by default."),
     Default(3, "recovery.back_off", False, True, "A recovery that cannot succeed costs little."),
     Default(3, "first_start", "every-run", "once", "Containers initialise themselves once.", _has_containers),
     Default(3, "seeds_per_boot", 1, 16, "With containers, a sweep starts most runs from a snapshot.", _has_containers),

@@ -28,9 +28,9 @@ class Client:
 
     async def verify(self, history):
         streams = await (await self._stream()).streams_info()
-        if not streams and not history.ok("create") and not history.ok("send"):
+        assert streams or not (history.ok("create") or history.ok("send")), "the stream is gone"
+        if not streams:
             return
-        assert streams, "the stream is gone"
         purged = max((op.ended for op in history.ok("purge")), default=0)
         held, acknowledged = streams[0].state.messages, sum(op.began > purged for op in history.ok("send"))
         assert held >= acknowledged or history.unknown("purge"), "acknowledged messages are lost"

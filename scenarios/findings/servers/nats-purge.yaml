@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../schema.json
 # NATS 2.15.3 acknowledges a purge without syncing its renames. A power cut 100 ms later brings the messages back.
-# On ext4, the window ends with the next journal commit, by default within 5 s. This scenario's disk waits longer.
+# On ext4, the window ends with the next journal commit, by default within 5 s. Version 3 models that limit.
 # `make findings-servers` gets this version.
 # Passes with: --set faults.0.crash.disk=keep --set expect=pass
 version: 2

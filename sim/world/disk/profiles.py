@@ -33,6 +33,8 @@ class DiskProfile:
     """In bytes; None is unlimited."""
     filesystem: FileSystemName | None = None
     """The file system that the scenario has chosen for real programs."""
+    commit_interval_ns: int | None = None
+    """The age at which a file system with a journal commits a change of a name or a size, if writeback is later."""
 
     def transfer_ns(self, size: int) -> int:
         return size * SECOND // self.bandwidth

@@ -29,7 +29,7 @@ class Volume:
         self.device_cache: list[Change | EntryChange] = []
         self._last_inode_number = 0
         self.fsync_persists_name = profile.entries == "lenient"  # as on ext4
-        self._writeback_age_ns = profile.writeback
+        self._writeback_age_ns, self._commit_interval_ns = profile.writeback, profile.commit_interval_ns
         self._stream = stream
         self.like_a_model = True
         """See `Promises`."""
@@ -181,6 +181,8 @@ class Volume:
         As in Linux, all changes of a file are written when its oldest change is due. Writeback is computed lazily, and
         the result does not depend on when this is called.
         """
+        if self._commit_interval_ns is not None and self.promises is not None and self.promises.journal:
+            self._commit_journal(now - self._commit_interval_ns)
         committed = 0
         for inode in self.inodes():
             written = self._pop_due(inode.pending, now)
@@ -190,6 +192,17 @@ class Volume:
         self.write_unflushed(names)
         if self.promises is not None and self.promises.journal:
             self.write_unflushed(self.pop_journal(max(committed, names[-1].serial if names else 0)))
+
+    def _commit_journal(self, until: int) -> None:
+        """Commit the changes that had begun by device time `until`.
+
+        jbd2 commits a transaction `commit=` seconds after its first change (jbd2_get_transaction), so a change waits
+        that long at most. File data is not part of the commit, because of delayed allocation.
+        """
+        resizes = (change for inode in self.resized for change in inode.pending if isinstance(change, Resize))
+        changes: Changes = [*self.directory.pending, *resizes]
+        if due := [change.serial for change in changes if change.begun_at <= until]:
+            self.write_unflushed(self.pop_journal(max(due) + 1))
 
     def _pop_due(self, pending: list[C], now: int) -> list[C]:
         """Remove from `pending` and return what was due by `now`."""

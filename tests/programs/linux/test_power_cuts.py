@@ -1,12 +1,15 @@
 """The disk finds the classic mistakes, accuses no sound program, and counts space as ext4 does."""
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+import sim
 from sim import Run
+from sim.scenario.loader import load_text
 from tests.campaign import SOAK
 from tests.programs.linux.running import compile_c, needs_linux, on_node, output
 
@@ -58,3 +61,18 @@ def test_a_sound_program_is_not_accused(case: str, filesystem: str, binary: Path
 @pytest.mark.parametrize("case", WITHOUT_CRASH)
 def test_space_and_status_are_those_of_ext4(case: str, binary: Path) -> None:
     assert not list(bad_runs(binary, case, "ext4", 1))
+
+
+@pytest.mark.parametrize(
+    ("version", "filesystem", "at", "expected"),
+    [(3, "ext4", "4900ms", ""), (3, "ext4", "5100ms", "new"), (3, "posix", "5100ms", ""), (2, "ext4", "5100ms", "")],
+)
+def test_ext4_commits_its_journal_after_five_seconds(version, filesystem, at, expected):
+    script = "echo has: $(ls); touch old; mv old new; sleep 100"
+    scenario = {
+        "version": version, "name": "commit", "duration": "7s", "machines": {"filesystem": filesystem},
+        "systems": {"s": {"model": "program", "parameters": {"command": ["sh", "-c", script]}}},
+        "faults": [{"at": at, "for": "100ms", "crash": {"disk": "lose-unsynced"}}], "recovery": {"required": False},
+    }  # fmt: skip
+    printed = sim.run(load_text(json.dumps(scenario), "commit.yaml")).printed
+    assert [line.removeprefix("has:").strip() for _, _, line in printed] == ["", expected]
