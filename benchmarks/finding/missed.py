@@ -1,9 +1,10 @@
 """Searches for the published findings that sweeps miss, with `sim crash SCENARIO --depth 2`.
 
 The search gets a finding's scenario without its faults. It has succeeded when it reports the kind of failure that the
-whole scenario shows.
+whole scenario shows. Where several bugs have the same kind, the fault must also follow the right step.
 """
 
+import re
 from collections.abc import Iterator
 from typing import Final
 
@@ -27,6 +28,8 @@ MISSED: Final = {
     for name in names.split()
 }
 
+_STEPS: Final = {"nats-compressed": r"after `\w+ \S+/1\.blk", "nats-encrypt": r"and then .*(1\.key|1\.blk)"}
+
 
 def search_steps(name: str, seconds: float) -> Iterator[tuple[float, str, str]]:
     """Yield (processor seconds since the last, outcome, text) for each finding, and for the rest of the search."""
@@ -37,6 +40,7 @@ def search_steps(name: str, seconds: float) -> Iterator[tuple[float, str, str]]:
 
     def on_finding(_: int, finding: StepFinding) -> None:
         is_published = any(failure.kind in published for failure in finding.failures)
+        is_published &= re.search(_STEPS.get(name, ""), finding.sentence) is not None
         text = f"{finding.sentence} ({finding.failure.detail})"
         lines.append((clock.seconds() - began, "violation" if is_published else "another finding", text))
 

@@ -76,7 +76,7 @@ class Baseline:
         self.observations = observations
         self.varying: list[str] = []
         """The tables that are left out because they vary without faults."""
-        self.unmatched = list(ignore)
+        self.unmatched = [pattern for pattern in ignore if pattern != "*"]
         """The entries of `ignore` that name nothing."""
         self._columns: dict[str, dict[str, Callable[[str], str]]] = {}  # each with what is compared of its cells
         self._left_out: dict[str, list[str]] = {}
@@ -133,11 +133,12 @@ class Baseline:
         tables = self.changed_by(len(self._states))
         return [f"{table} ({', '.join(self._left_out[table])})" for table in tables if self._left_out[table]]
 
-    def _is_ignored(self, name: str) -> bool:
-        """A pattern may leave out the system and the database."""
+    def _is_ignored(self, name: str, *, is_table: bool = True) -> bool:
+        """A pattern may leave out the system and the database. A lone `*` stands only for the tables."""
         parts = name.split(".")
         endings = [".".join(parts[start:]).lower() for start in range(len(parts))]
-        matching = [one for one in self._ignore if any(fnmatchcase(ending, one.lower()) for ending in endings)]
+        patterns = [pattern for pattern in self._ignore if is_table or pattern != "*"]
+        matching = [pattern for pattern in patterns if any(fnmatchcase(end, pattern.lower()) for end in endings)]
         self.unmatched = [one for one in self.unmatched if one not in matching]
         return bool(matching)
 
@@ -191,7 +192,7 @@ class Baseline:
             if (
                 len(usual) == 1
                 and count > (expected := usual.pop()) > 0
-                and not self._is_ignored(name.replace(": ", "."))
+                and not self._is_ignored(name.replace(": ", "."), is_table=False)
             ):
                 yield f"{name} was carried out {count} times, and without faults {format_count(expected, 'time')}"
 

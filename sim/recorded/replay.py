@@ -411,8 +411,11 @@ class Replay:
             self._conclude(_ALL_OR_NOTHING, "pass", f"{format_count(len(compared), 'table')} as without faults")
         elif baseline.changed_by(len(self.requests)):
             self._conclude(_ALL_OR_NOTHING, "idle", "the requests so far change no table")
+        elif all(request.is_safe for request in self.requests) or "*" in self.options.ignore:
+            self._conclude(_ALL_OR_NOTHING, "idle", "the requests only read, or all tables are ignored")
         else:
-            self._conclude(_ALL_OR_NOTHING, "unknown", "the requests change no table that can be compared")
+            advice = 'if the service keeps no data, write `requests.ignore: "*"`'
+            self._conclude(_ALL_OR_NOTHING, "unknown", f"the requests change no table that can be compared; {advice}")
         if is_usual:
             return self.requests[sent:] or reads
         return self.requests[sent - 1 :] if baseline.is_before(tables, sent) else reads

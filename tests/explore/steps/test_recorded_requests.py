@@ -82,6 +82,8 @@ def test_requests_that_change_nothing_are_no_pass(project):
     result = search(project, "none", "kill", overrides=("workload.requests.ignore=[orders, parcels]",))
     assert (result.verdict, result.runs) == ("unknown", 0)
     assert "change no table" in result.undecided[0]
+    (finding,) = search(project, "no-key", "lost-reply", overrides=('workload.requests.ignore="*"',)).findings
+    assert finding.kind == "no-double-effect"
 
 
 def test_a_variable_without_a_value_is_named_with_its_line(project):
