@@ -227,7 +227,9 @@ def _describe(table: str, before: Counter[Row], after: Counter[Row], found: Coun
     for word, rows in (("missing", after - found), ("unexpected", found - after)):
         for row in sorted(rows.elements())[:_ROWS_SHOWN]:
             shown = (cell for cell in row if cell[1] not in ("", "NULL") and cell not in plain)
-            text = ", ".join(f"{name}={value}" for name, value in shown) or "a row"
+            text = (
+                ", ".join(f"{name}={value if value.isprintable() else '(binary)'}" for name, value in shown) or "a row"
+            )
             yield f"  {word}: {text if len(text) <= _ROW_LENGTH_MAX else text[:_ROW_LENGTH_MAX] + '...'}"
         if rows.total() > _ROWS_SHOWN:
             yield f"  and {rows.total() - _ROWS_SHOWN:,} more"
