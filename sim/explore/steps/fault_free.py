@@ -75,6 +75,11 @@ def _each_verb(scenario: Scenario, entry: WorkloadEntry, rounds: int, at_ns: int
             values = [f"{prefix}{client}.{len(operations) + 1}"] * model.all_verbs[verb]
             operations.append({"at": show_exact_ns(at_ns + delay_ns), "client": client, verb: ["k0", *values]})
         at_ns += _RIVAL_NS + BACKGROUND_NS
+    is_recipe = model.default_role == "store" and not (entry.mix or system.parameters.get("client"))
+    reads = [verb for verb in verbs if verb in READS]  # they show what an administrator's operation has lost
+    for verb in (*model.admin_verbs, *reads) if is_recipe else ():
+        operations.append({"at": show_exact_ns(at_ns), "client": "c1", verb: "k0"})
+        at_ns += BACKGROUND_NS
     return operations, at_ns
 
 
