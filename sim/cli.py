@@ -39,7 +39,6 @@ _VERBS_BY_TASK = {
         "run": "run a scenario with one seed and evaluate its checks",
         "crash": "try a fault after every step of a scenario, or after every file call of a command",
         "sweep": "run a scenario with many seeds and summarise the failures",
-        "search": "search for failures, guided by the results of earlier runs",
         "mutants": "measure which checks find a model's deliberate bugs, and in how many seeds",
     },
     "test without a scenario": {
@@ -55,7 +54,9 @@ _VERBS_BY_TASK = {
         "export": "write a run's trace for a viewer, or its history for another checker",
     },
 }
-VERBS = {verb: about for verbs in _VERBS_BY_TASK.values() for verb, about in verbs.items()}
+_UNLISTED = {"search": "search for failures, guided by the results of earlier runs"}
+"""These work, but the main help leaves them out. In our measurements `search` does not beat `sweep`."""
+VERBS = {verb: about for verbs in (*_VERBS_BY_TASK.values(), _UNLISTED) for verb, about in verbs.items()}
 """The help line of each verb. The module `sim.commands.<verb>` defines `options(parser)` and `execute(arguments)`."""
 
 

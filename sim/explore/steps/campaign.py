@@ -5,8 +5,8 @@ faults of each step. A trial is an ordinary scenario with one of them, which the
 passes, it is run again with a second restart, because some damage shows only then. That takes a run of its own, since a
 `verify` may change what it reads.
 
-Trials wait in a heap, by the rank of their fault and then by their step's position in its row. So every operation gets
-its most promising faults early. Results are taken in that order too, so they do not depend on the number of workers.
+Trials wait in a heap, by the rank of their fault and then by their step's turn in its row. So every operation gets its
+most promising faults early. Results are taken in that order too, so they do not depend on the number of workers.
 """
 
 import heapq
@@ -26,7 +26,7 @@ from sim.explore.steps.causes import finding_of, unexplained
 from sim.explore.steps.fault_free import with_faults
 from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, second_restart
 from sim.explore.steps.journal import Journal
-from sim.explore.steps.listing import BACKGROUND, START, Place, places_of
+from sim.explore.steps.listing import BACKGROUND, START, Place, places_of, spread_out
 from sim.explore.steps.rehearsal import rehearse
 from sim.explore.steps.result import StepFinding, StepResult, StepTest, Tally
 from sim.explore.steps.trials import Call, Failure, Outcome, Trial, free_snapshots, run_trial
@@ -195,7 +195,7 @@ class _Campaign:
         self._first_call_ns = calls[0].t_ns if calls else 0
         faults = self._faults_for(recorded, [call.t_ns for call in calls])
         for name, places in places_of(recorded.steps, calls, self._systems, self._end_ns).items():
-            for position, place in enumerate(places):
+            for position, place in enumerate(spread_out(places)):
                 for fault in faults.at(place):
                     if fault.name in self._test.faults:
                         is_minor = name in (START, BACKGROUND) or place.repetition > 0

@@ -140,7 +140,7 @@ class StepFaults:
             yield self._crash("power-cut", step, step.node, "reordered", f"loses power, and a part of {label}")
         else:
             yield self._crash("power-cut", step, step.node, "lose-unsynced", f"loses power after {label}")
-        if call == "fsync" and not step.file.endswith(("/", ".")):
+        if call == "fsync":
             yield self._failing_sync(step)
         if call in ("write", "allocate"):
             full = {"disk": {"nodes": step.node, "full": "0B"}}
@@ -205,7 +205,8 @@ class StepFaults:
     # Faults that must be in place before their step.
 
     def _failing_sync(self, step: Step) -> StepFault:
-        fault = {"disk": {"nodes": step.node, "files": glob.escape(step.file), "failing-fsync": 1}}
+        files = {} if step.file.endswith(("/", ".")) else {"files": glob.escape(step.file)}  # it names no directory
+        fault = {"disk": {"nodes": step.node, **files, "failing-fsync": 1}}
         return self._timed("failing-fsync", step, -1, fault, MS, f"{label_of(step)} fails on {self._names[step.node]}")
 
     def _timed(

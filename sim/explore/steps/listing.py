@@ -7,7 +7,7 @@ goes into a row of its own.
 """
 
 from bisect import bisect_right
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
@@ -82,6 +82,20 @@ def places_of(
             seen.add((row, *key[:-1]))
             waiting.setdefault(caller_of(step), []).append(place)
     return {name: list(places.values()) for name, places in rows.items() if places}
+
+
+def spread_out(places: Sequence[Place]) -> list[Place]:
+    """Order a row so that every prefix covers it evenly: the last step, the middle, the quarters, and so on.
+
+    Most bugs show at several neighbouring steps, so this finds them sooner than a walk from the first step.
+    """
+    order, spans = list(places[-1:]), deque([(0, len(places) - 1)])
+    while spans:
+        low, high = spans.popleft()
+        if low < high:
+            order.append(places[middle := (low + high) // 2])
+            spans += ((low, middle), (middle + 1, high))
+    return order
 
 
 def _only_prepares(step: Step) -> bool:

@@ -5,7 +5,7 @@ import json
 from sim.execution.known import NamedFailure
 from sim.explore.case import SeededScenario
 from sim.explore.steps.causes import finding_of, unexplained
-from sim.explore.steps.listing import Place, places_of
+from sim.explore.steps.listing import Place, places_of, spread_out
 from sim.explore.steps.result import StepFinding, StepResult
 from sim.explore.steps.trials import Call, Failure
 from sim.steps.watcher import Step
@@ -42,3 +42,8 @@ def test_commits_of_different_changes_and_the_first_passes_of_a_loop_are_distinc
     steps = [Step(10 + n, "request", "n1", "COMMIT", peer="n2", commits=text) for n, text in enumerate(commits)]
     (row,) = places_of(steps, [Call(1, "put", has_succeeded=True)], {"n1": "web", "n2": "db"}, 10 * SECOND).values()
     assert [(place.step.commits[-1], place.repetition) for place in row] == [("a", 0), ("b", 0), ("b", 1), ("b", 2)]
+
+
+def test_every_step_gets_its_turn_and_the_first_turns_are_far_apart():
+    assert spread_out(range(8)) == [7, 3, 1, 5, 0, 2, 4, 6]
+    assert all(sorted(spread_out(range(size))) == list(range(size)) for size in range(20))
