@@ -125,6 +125,19 @@ class Disturbances:
             )
         )
 
+    def corrupting(self) -> "Disturbances":
+        """Select the faults that can leave wrong or unreadable bytes on a disk. A wipe or a rollback leaves none."""
+        return self.causing("damage", "failed-sync").where(lambda item: "down" not in item.impact.effects)
+
+    def losing(self, node: str, saved_ns: int, missed_ns: int) -> "Disturbances":
+        """Select the faults that can have destroyed what the node had synced by `saved_ns` and lacked at `missed_ns`.
+
+        Bad sectors and failed syncs count from the start of the run, because they can hide the later records of a log.
+        A wipe or a rollback counts only if it came after the save.
+        """
+        faults = self.on(node).during(0, missed_ns)
+        return faults.corrupting() | faults.causing("damage").during(saved_ns, missed_ns)
+
     def during(self, since_ns: int, until_ns: int) -> "Disturbances":
         """Select the faults that act at some time in the interval. For what lasts, such as damage, begin at 0."""
         return self.where(lambda item: item.since_ns <= until_ns and item.until_ns >= since_ns)

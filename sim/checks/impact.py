@@ -3,9 +3,12 @@
 from dataclasses import dataclass
 from typing import Literal
 
-Effect = Literal["down", "paused", "clock", "slow-disk", "disk-error", "damage", "delay", "loss", "duplicate", "other"]
-"""`disk-error`: operations fail, which ends most processes. `damage`: synced data is lost. `delay`, `loss` and
-`duplicate` happen to messages. `other` is all the rest, such as a Byzantine node or a model's own fault."""
+Effect = Literal[
+    "down", "paused", "clock", "slow-disk", "disk-error", "failed-sync", "damage", "delay", "loss", "duplicate", "other"
+]
+"""`disk-error`: operations fail, which ends most processes. `failed-sync` is the disk error that may also drop written
+pages; a full disk does not. `damage`: synced data is lost. `delay`, `loss` and `duplicate` happen to messages. `other`
+is all the rest, such as a Byzantine node or a model's own fault."""
 
 LINK_EFFECTS: frozenset[Effect] = frozenset(("delay", "loss", "duplicate"))
 
@@ -31,7 +34,7 @@ class Impact:
 _EFFECTS_BY_KIND: dict[str, tuple[Effect, ...]] = {
     "crash": ("down",),
     "pause": ("paused",),
-    "disk": ("slow-disk", "disk-error"),
+    "disk": ("slow-disk", "disk-error", "failed-sync"),
     "damage": ("damage",),
     "partition": ("loss",),
     "link": ("delay", "loss", "duplicate"),

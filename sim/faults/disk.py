@@ -119,6 +119,8 @@ class Disk(Fault):
     def _impact(self, context: FaultContext) -> Impact:
         if self.destroys_synced_data():
             return Impact(("damage",), sectors=tuple(context.damaged_sectors) or None)
+        if self.failing_fsync:
+            return Impact(("disk-error", "failed-sync"))
         return Impact(("disk-error",)) if self.may_crash_process() else Impact(("slow-disk",), delay_ns_max=self.stall)
 
     def _break(self, disk: NodeDisk, context: FaultContext, world: World) -> Heal | None:

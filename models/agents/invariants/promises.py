@@ -385,9 +385,11 @@ class FundedCompletes(GoalCheck):
     @override
     def at_end(self, record: RunRecord) -> None:
         faults = record.disturbances.among(record.servers).exceeding(self._tolerated_ns)
+        damaging = record.disturbances.causing("damage")
         for goal, now, timed_out in self._failed:
-            damage = any(record.disturbances.damaging(node).during(0, now.t_ns) for node in self._gateways)
-            since_ns = self.started[goal].t_ns - self._recovery_ns
+            started_ns = self.started[goal].t_ns
+            damage = any(damaging.losing(node, started_ns, now.t_ns) for node in self._gateways)
+            since_ns = started_ns - self._recovery_ns
             if self.excused(damage or (timed_out and faults.during(since_ns, now.t_ns))):
                 continue
             sentence = f"{goal} failed ({node_and_time(now)}), though it was funded"

@@ -3,7 +3,7 @@
 An `Account` holds the payment history of one order.
 """
 
-from models.gandom.events import Charged, OrderState
+from models.gandom.events import Charged, IntentState, OrderState
 from models.gandom.invariants.accounts import MONEY_EVENTS, Account, Accounts
 from models.gandom.protocol.domain.order import (
     AWAITING,
@@ -14,6 +14,7 @@ from models.gandom.protocol.domain.order import (
     PLACED,
     REFUNDED,
     REFUNDING,
+    site_that_took,
 )
 from sim import Emitted, RunRecord, format_ns
 from sim.invariants import Invariant, node_and_time, sees
@@ -59,7 +60,10 @@ class ChargeOrder(Invariant):
             due = max(charge.at_ns, record.settle_ns) + self._timeout_ns  # Faults are healed at `settle_ns`.
             is_kept = account.was_ever_paid and any(receipt.intent == charge.intent for receipt in receipts)
             if not is_kept and charge.refunded < charge.cents and due <= record.end_ns:
-                if self.excused(any(emitted.node in record.down for emitted in account.events)):
+                providers = (
+                    emitted.node for emitted in account.events if isinstance(emitted.event, Charged | IntentState)
+                )
+                if self.excused(not {site_that_took(account.order), *providers}.isdisjoint(record.down)):
                     continue  # the order's site or the provider never restarts
                 sentence = (
                     f"{charge.intent} charged {charge.cents} cents at {format_ns(charge.at_ns)} for {account.order}"

@@ -60,16 +60,10 @@ class RolloutCompletes(ServingInvariant):
 
     def _is_target_lost(self, record: RunRecord) -> bool:
         """Return whether each router that knew the target stays down, or came back without it from a damaged disk."""
-        last_plans = [
-            plans[-1]
-            for plans in self._targets.values()
-            if any(plan.event.version >= self._newest_version for plan in plans)
-        ]
-        return bool(last_plans) and all(
-            last.node in record.down
-            or (
-                last.event.version < self._newest_version
-                and record.disturbances.damaging(last.node).during(0, last.t_ns)
-            )
-            for last in last_plans
-        )
+        damage = record.disturbances.causing("damage")
+        is_lost = []
+        for router, plans in self._targets.items():
+            if knowing := [plan for plan in plans if plan.event.version >= self._newest_version]:
+                has_forgotten = plans[-1] is not knowing[-1] and damage.losing(router, knowing[0].t_ns, plans[-1].t_ns)
+                is_lost.append(router in record.down or has_forgotten)
+        return bool(is_lost) and all(is_lost)

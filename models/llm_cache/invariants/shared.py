@@ -37,9 +37,9 @@ class ExcusableInvariant(ServingInvariant):
         super().__init__(system)
         self._suspects: list[tuple[Emitted, str, str, Emitted, tuple[Excuse, ...]]] = []
 
-    def disk_lost(self, record: RunRecord, _: Emitted, emitted: Emitted) -> bool:
-        """Return whether a fault has wiped or damaged the disk of the emitting node."""
-        return bool(record.disturbances.damaging(emitted.node).during(0, emitted.t_ns))
+    def disk_lost(self, record: RunRecord, earlier: Emitted, emitted: Emitted) -> bool:
+        """Return whether a fault has damaged the disk of the emitting node, or wiped it since `earlier`."""
+        return bool(record.disturbances.causing("damage").losing(emitted.node, earlier.t_ns, emitted.t_ns))
 
     def fail_unless(self, emitted: Emitted, variant: str, problem: str, earlier: Emitted, *excuses: Excuse) -> None:
         """Report a violation at the end of the run, unless one of the excuses holds."""

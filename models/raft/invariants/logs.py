@@ -212,7 +212,8 @@ class DurableLogs:
 
     def servers_too_damaged_to_start(self, record: RunRecord) -> set[str]:
         """Return the servers that failed their last start and have damage that no peer can repair."""
-        return {node for node in self._failed_to_start if record.disturbances.damaging(node, _identifies_data)}
+        faults = record.disturbances.corrupting()
+        return {node for node in self._failed_to_start if faults.damaging(node, _identifies_data)}
 
     def newest_config(
         self, node: str, initial_config: VotersAndLearners, before: int | None = None

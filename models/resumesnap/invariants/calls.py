@@ -222,5 +222,6 @@ class DeadlineKept(Invariant):
 def _may_have_exited(accepted: Emitted, following: Emitted | None, until_ns: int, faults: Disturbances) -> bool:
     """Return whether the gateway might have exited on a disk error. No fault lists such an exit."""
     survived = following is not None and following.incarnation == accepted.incarnation
-    errors = faults.causing("disk-error").during(accepted.t_ns, until_ns) | faults.causing("damage").during(0, until_ns)
+    errors = faults.causing("disk-error").during(accepted.t_ns, until_ns)
+    errors |= faults.corrupting().causing("damage").during(0, until_ns)
     return not survived and bool(errors)

@@ -18,6 +18,7 @@ class ClaimsServed(Invariant):
     events_under_test = (ClaimRequested,)
 
     def __init__(self, settings: Settings) -> None:
+        self._diskless_count = settings.controllers + settings.dispatchers
         self._within_ns = settings.service_within
         self._tolerated_ns = settings.beat // 10
         self._waiting: dict[int, Emitted[ClaimRequested]] = {}
@@ -60,12 +61,13 @@ class ClaimsServed(Invariant):
                 self.report_violation(emitted, f"{subject}, but a shard got the memory", request, variant="overtaken")
 
     def at_end(self, record: RunRecord) -> None:
+        with_disks = (record.servers[0], *record.servers[1 + self._diskless_count :])  # the ledger and the experts
         for request, until_ns in [*self._waits, *((request, record.end_ns) for request in self._waiting.values())]:
             due = request.t_ns + self._within_ns
             # Scenarios inject each claim as a fault of kind `call` on the ledger. Such faults excuse nothing.
             faults = record.disturbances.among(record.servers).exceeding(self._tolerated_ns)
             recent = faults.during(request.t_ns - self._within_ns, due)  # the cluster has recovered from earlier ones
-            faults = recent | faults.causing("damage").during(0, due)
+            faults = recent | faults.on(with_disks).causing("damage").during(0, due)
             others = [item for item in faults if item.fault.kind != "call" or request.node not in item.fault.targets]
             if until_ns > due and request.event.claim not in self._contended and not self.excused(others):
                 detail = f"claim {request.event.claim} on {request.event.of} was not granted by {format_ns(due)}"

@@ -5,9 +5,10 @@ The input comes from the clients and the brokers, and the output from the sink. 
 
 from collections import Counter
 from collections.abc import Sequence
+from functools import cached_property
 from typing import cast
 
-from models.smartsearch import HighWatermark, LogCheck, Produced, Recovered, ReplicaLogs
+from models.smartsearch import HighWatermark, IsrChanged, LogCheck, Produced, Recovered, ReplicaLogs
 from models.streams.events import CheckpointCompleted, Deployed, Published, RecordSent
 from models.streams.invariants.batch import Batch, compute
 from models.streams.protocol.messages import Checkpoint, Heartbeat, Reading, Row
@@ -20,12 +21,30 @@ def describe(row: Row) -> str:
     return f"the {'late row' if row.late else 'row'} of {row.key} at {format_ns(row.start)} [{', '.join(row.events)}]"
 
 
-_SERVER_DOWN = "a server of the log, the job manager, the sink or every worker stays down"
+_SERVER_DOWN = "a server that the job or its log cannot do without stays down"
 
 
-def _lacks_server(cluster: Cluster, record: RunRecord) -> bool:
-    needed = (*cluster.log.brokers, cluster.log.controller, cluster.job_manager, cluster.sink)
-    return not set(record.down).isdisjoint(needed) or set(record.down).issuperset(cluster.workers)
+class ProgressCheck(LivenessCheck):
+    """Knows whether the servers that stay down make progress impossible."""
+
+    @cached_property
+    def _partitions(self) -> dict[int, IsrChanged]:
+        """The last state of each partition."""
+        return {}
+
+    @sees(IsrChanged)
+    def _on_isr(self, emitted: Emitted[IsrChanged]) -> None:
+        self._partitions[emitted.event.partition] = emitted.event
+
+    def lacks_server(self, cluster: Cluster, record: RunRecord) -> bool:
+        """The log does without one broker, unless that is the only one which may lead a partition."""
+        down, brokers = set(record.down), cluster.log.brokers
+        is_offline = any(
+            not state.leader and down.issuperset((*state.isr, *state.eligible)) for state in self._partitions.values()
+        )
+        lacks_brokers = is_offline or len(down.intersection(brokers)) > 1 or down.issuperset(brokers)
+        needed = (cluster.log.controller, cluster.job_manager, cluster.sink)
+        return bool(down) and (lacks_brokers or not down.isdisjoint(needed) or down.issuperset(cluster.workers))
 
 
 def _lag_ns(cluster: Cluster) -> int:
@@ -155,7 +174,7 @@ class OutputOnce(Invariant):
             self.judged = True
 
 
-class OutputComplete(BatchCheck, LivenessCheck):
+class OutputComplete(BatchCheck, ProgressCheck):
     """After the faults, the sink has every row of the batch over all but the latest input.
 
     The latest input may wait for a fetch to time out and for one checkpoint: 980 ms by default. The settle
@@ -182,7 +201,7 @@ class OutputComplete(BatchCheck, LivenessCheck):
             self.report_violation(last, f"{sentence} {describe(missing[0])}", committed, variant="skipped")
 
     def after_settle(self, record: RunRecord) -> None:
-        if _lacks_server(self.cluster, record):
+        if self.lacks_server(self.cluster, record):
             self.not_judged(_SERVER_DOWN)
             return
         until_ns = record.end_ns - self._lag_ns
@@ -221,7 +240,7 @@ class ConsistentCut(BatchCheck):
                 self.report_violation(emitted, f"{sentence} lacks {describe(missing[0])}", variant="missing")
 
 
-class RequestsEnd(LivenessCheck):
+class RequestsEnd(ProgressCheck):
     """After the faults, clients are served, and the job runs with the parallelism that was asked for last.
 
     The limits are those of `OutputComplete`.
@@ -241,7 +260,7 @@ class RequestsEnd(LivenessCheck):
         self._deployments.append(emitted)
 
     def after_settle(self, record: RunRecord) -> None:
-        if _lacks_server(self._cluster, record):
+        if self.lacks_server(self._cluster, record):
             self.not_judged(_SERVER_DOWN)
             return
         self._check_clients(record)
@@ -272,7 +291,8 @@ class RequestsEnd(LivenessCheck):
         earlier = sum(deployed.t_ns <= since_ns for deployed in self._deployments)
         recent = self._deployments[max(0, earlier - 1) :]
         is_wrong = recent and expected.isdisjoint(deployed.event.parallelism for deployed in recent)
-        if is_wrong and not self.excused(record.disturbances.damaging(cluster.job_manager)):
+        damage = record.disturbances.causing("damage").losing(cluster.job_manager, last_call_ns or 0, record.end_ns)
+        if is_wrong and not self.excused(rescales and damage):  # without a rescale, it had saved nothing to lose
             last = recent[-1]
             sentence = f"{node_and_time(last)} deployed the job on {last.event.parallelism} workers, and left it so"
             wanted = " or ".join(map(str, sorted(expected)))

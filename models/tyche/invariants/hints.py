@@ -31,6 +31,7 @@ class HintCorrected(Invariant):
         self._epochs: dict[str, tuple[int, Emitted]] = {}
         self._reports: set[tuple[str, int, int]] = set()
         self._resident: dict[Location, str] = {}  # the models that really are resident, with their worker
+        self._workers: dict[str, str] = {}  # by container
         self._hinted: dict[Location, None] = {}
         self._wrong_since: dict[Location, Emitted] = {}
         self._wrong_periods: list[tuple[Location, Emitted, Emitted]] = []
@@ -71,6 +72,7 @@ class HintCorrected(Invariant):
     def on_load(self, emitted: Emitted[events.LoadState]) -> None:
         event = emitted.event
         location = (event.container, event.function)
+        self._workers[event.container] = emitted.node
         if event.target == events.RESIDENT:  # the preload went from state `source` to `target`
             self._resident[location] = emitted.node
         elif event.source in (events.LOADING, events.RESIDENT):
@@ -116,11 +118,14 @@ class HintCorrected(Invariant):
     def _check_period(self, container: str, function: str, since: Emitted, until: int, record: RunRecord) -> None:
         """Report a hint that was wrong for too long.
 
-        After a fault heals, the controller gets an extra `lost_after` before the time starts to count.
+        After a fault heals, the controller gets an extra `lost_after` before the time starts to count. The faults
+        of other workers explain nothing.
         """
         if until - since.t_ns <= self._wrong_ns_max:
             return
-        faults = cluster_faults(record).with_recovery(self._lost_after, tolerated_ns=TOLERATED_NS).during(0, until)
+        worker = self._workers.get(container)
+        faults = cluster_faults(record).among((record.servers[0], worker) if worker else record.servers)
+        faults = faults.with_recovery(self._lost_after, tolerated_ns=TOLERATED_NS).during(0, until)
         counted_from = max(since.t_ns, faults.exceeding(TOLERATED_NS).until_ns)
         if not self.excused(until - counted_from - faults.delay_ns(counted_from, until) <= self._wrong_ns_max):
             period = f"from {format_ns(since.t_ns)} to {format_ns(until)}"

@@ -161,7 +161,6 @@ class WindowsKept(Invariant):
 
     def at_end(self, record: RunRecord) -> None:
         for start, plan, what in self._losses:
-            faults = record.disturbances.on(start.node).causing("damage", "disk-error")
-            if not self.excused(faults.during(0, start.t_ns)):
+            if not self.excused(record.disturbances.losing(start.node, plan.t_ns, start.t_ns)):
                 sentence = f"{node_and_time(start)} restarted without {what}, saved by {node_and_time(plan)}"
                 self.report_violation(start, sentence, plan)

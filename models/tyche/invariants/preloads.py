@@ -219,7 +219,7 @@ class NewestPreloadOnly(Invariant):
             )
 
     def at_end(self, record: RunRecord) -> None:
-        disk_faults = record.disturbances.causing("damage", "disk-error")
+        disk_faults = record.disturbances.causing("damage", "failed-sync")
         for start, previous in self._starts_with_lower_number:
             if not self.excused(disk_faults.on(start.node).during(previous.t_ns, start.t_ns)):
                 detail = f"{node_and_time(start)} starts with a lower number than {node_and_time(previous)}"

@@ -17,6 +17,7 @@ from itertools import pairwise
 from models.veriflow import events as e
 from models.veriflow.invariants.base import ClusterCheck, sees_deduplicated
 from models.veriflow.invariants.cluster_state import HOLDS_QUOTA, TERMINAL, ClusterState, gang_fits
+from models.veriflow.protocol.layout import layout_of
 from models.veriflow.protocol.objects import Job, Node
 from models.veriflow.settings import Settings
 from sim import SECOND, Emitted, RunRecord, format_ns
@@ -175,7 +176,9 @@ class Liveness(LivenessCheck, ClusterCheck):
         return node in record.down or self._runtime_of.get(node, "") in record.down
 
     def _is_control_plane_up(self, record: RunRecord) -> bool:
-        return {*record.down} <= {*self._runtime_of, *self._runtime_of.values()}
+        """Return whether the servers that declare a node lost still run. Of several in a role, one is enough."""
+        layout = layout_of(record.servers, self.settings)
+        return not any({*role} <= {*record.down} for role in ((layout.store,), layout.apis, layout.controllers))
 
     def _cleanup_start(self, uid: int, record: RunRecord) -> int:
         """Return the earliest time for a job's clean-up. The job must have ended, and the faults must be healed."""

@@ -35,7 +35,8 @@ class RuntimeSafe(ClusterCheck):
         super().__init__(cluster, settings)
         self._incarnations: dict[tuple[str, int], _Incarnation] = {}
         self._saved_failures: dict[str, set[int]] = {}
-        self._forgotten: list[Emitted[e.DevicesMissing]] = []
+        self._saved_ns: dict[str, int] = {}
+        self._forgotten: list[tuple[Emitted[e.DevicesMissing], int]] = []  # with the time of the save
 
     def _runtime(self, emitted: Emitted) -> _Incarnation:
         return self._incarnations.setdefault((emitted.node, emitted.incarnation), _Incarnation())
@@ -58,9 +59,10 @@ class RuntimeSafe(ClusterCheck):
         if not runtime.reports:
             runtime.failed_at_start = event.missing
             if not self._saved_failures.get(event.node, set()).issubset(event.missing):
-                self._forgotten.append(emitted)
+                self._forgotten.append((emitted, self._saved_ns[event.node]))
         if runtime.reports == runtime.switches:  # every switch so far is on the disk
             self._saved_failures[event.node] = set(event.missing)
+            self._saved_ns[event.node] = emitted.t_ns
         runtime.reports += 1
 
     @sees(e.ProcessStarted, e.ProcessStopped)
@@ -82,6 +84,6 @@ class RuntimeSafe(ClusterCheck):
 
     def at_end(self, record: RunRecord) -> None:
         super().at_end(record)
-        for report in self._forgotten:
-            if not self.excused(record.disturbances.damaging(report.node).during(0, report.t_ns)):
+        for report, saved_ns in self._forgotten:
+            if not self.excused(record.disturbances.causing("damage").losing(report.node, saved_ns, report.t_ns)):
                 self.fail(report, "failure-forgotten", f"{report.event.node} forgot a failed device when it restarted")

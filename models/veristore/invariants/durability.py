@@ -16,8 +16,9 @@ class DurablePrefix(ShadowLogCheck):
     The promise is what a client received: the log holds the keys and values that it sent, at the version that it was
     told. The store's own report counts too, because its reply may be lost.
 
-    A store is allowed to stop serving because of corruption only if a fault damaged its disk. With `strict_recovery` it
-    is always allowed to stop, because that mode rejects even a torn tail.
+    A store is allowed to stop serving because of corruption only if a fault damaged its disk or failed a sync. A full
+    disk does neither, and a wipe leaves nothing to be corrupt. With `strict_recovery` a store may always refuse to
+    start, because that mode rejects even a torn tail.
     """
 
     name = "durable-prefix"
@@ -82,8 +83,9 @@ class DurablePrefix(ShadowLogCheck):
             detail = f"{node_and_time(answer)} was told of batch {answer.event.seq}, but {problem}"
             self.report_violation(emitted, detail, answer, variant="lost-write")
         for corruption in (*self._stopped.values(), *self._stopped_while_serving):
-            faults = record.disturbances.on(corruption.node).causing("damage", "disk-error").during(0, corruption.t_ns)
-            if not self._strict_recovery and not self.excused(faults):
+            faults = record.disturbances.on(corruption.node).corrupting().during(0, corruption.t_ns)
+            is_strict = self._strict_recovery and corruption not in self._stopped_while_serving
+            if not is_strict and not self.excused(faults):
                 detail = f"{node_and_time(corruption)} refuses to serve, though no fault damaged its disk"
                 self.report_violation(corruption, f"{detail}: {corruption.event.item}", variant="stopped")
 

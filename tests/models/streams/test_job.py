@@ -105,9 +105,12 @@ def test_completeness_is_not_judged_without_a_job_manager() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("obstacle", ["settle=0s", "faults.1.crash.restart=never"])
+@pytest.mark.parametrize("obstacle", ["settle=0s", "faults.2.crash.restart=never"])
 def test_lost_rows_are_reported_even_if_progress_is_not_judged(obstacle: str) -> None:
-    faults = "faults=[{at: 1s, for: 700ms, hold: {messages: Commit}}, {at: 1900ms, crash: {nodes: n3}}]"
+    faults = (
+        "faults=[{at: 1s, for: 700ms, hold: {messages: Commit}}, {at: 1900ms, crash: {nodes: n3}}, "
+        "{at: 1990ms, crash: {nodes: n4}}]"
+    )
     reference, mutant = (
         verdicts(run(load(FOLDER / "calm.yaml", (faults, obstacle, *bug))))["output-complete"]
         for bug in ((), ("systems.job.mutant=recovery-aborts-all",))
