@@ -1,6 +1,7 @@
 """Prints the result of `sim explain`: the faults that a failure needs, the events that led to it, and the violation."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from rich.console import Console
 from rich.text import Text
@@ -75,7 +76,10 @@ def _show_causal_trace(out: Console, explanation: Explanation) -> None:
         role = explanation.role_of(record).partition("/")[2]
         indent = "" if explanation.layer_view is None else "  "
         prefix = f"{indent}{role}  " if role else indent
-        out.print(Text(f"  {number:>3}  {format_ns(record.t_ns):>{width}}  {prefix}{explanation.describe(record)}"))
+        text = explanation.describe(replace(record, lie=None))
+        out.print(Text(f"  {number:>3}  {format_ns(record.t_ns):>{width}}  {prefix}{text}"))
+        for line in () if record.lie is None else record.lie.lines():
+            out.print(Text(f"  {'':>3}  {'':>{width}}  {indent}    {line}", "bold"))
 
 
 def _show_state(out: Console, trail: StateTrail) -> None:

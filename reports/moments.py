@@ -49,6 +49,7 @@ def message_line(timeline: Timeline, sent: Sent) -> str:
         record = timeline.record(sent.record)
         verb = "handled" if record.code == codes.DELIVER else f"lost ({record.loss_reason})"
         number, fate = f"#{sent.record}  ", f"{verb} at {format_ns(record.t_ns)}"
+        fate += "" if record.lie is None else f"; {record.lie}"
     text = (sent.record and timeline.record(sent.record).in_words) or _message_text(sent)
     return f"  {number}{sent.source} -> {sent.target}  {text}, sent at {format_ns(sent.sent_ns)}, {fate}"
 

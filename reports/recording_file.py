@@ -21,10 +21,11 @@ from reports.recording import InFlightMessage, Recording, RoleChange
 from sim.checks.history import History, Op
 from sim.execution.result import Run
 from sim.explore.debugger.state_log import LoggedChange
-from sim.explore.traces.current_names import SavedNames
+from sim.explore.traces.current_names import SavedNames, SharedTag
 from sim.explore.traces.layers import LayerTables, SavedLayerView
 from sim.explore.traces.records import TypeNames
 from sim.world import trace as codes
+from sim.world.alterations import Alteration
 from sim.world.link_rule import ENCODER
 from sim.world.message import Emitted, tag_of
 from sim.world.own_names import short_name
@@ -72,6 +73,9 @@ class RecordingFile(msgspec.Struct, frozen=True):
     layers: LayerTables | None
     field_types: dict[str, tuple[tuple[str, ...], ...]] = {}
     states: list[LoggedChange] = []
+    shared_tags: list[SharedTag] = []
+    node_packages: dict[str, tuple[str, ...]] = {}
+    alterations: list[Alteration] = []
 
     @property
     def history(self) -> History:
@@ -79,12 +83,13 @@ class RecordingFile(msgspec.Struct, frozen=True):
 
     def recording(self, trace: bytes) -> Recording:
         """Return the recording, given the content of trace.msgpack."""
+        current_names = SavedNames(self.renamed_types, self.renamed_tasks, self.shared_tags, self.node_packages)
         recording = Recording(
             trace=(trace if self.numbers is None else self.excerpt,),
             numbers=self.numbers,
             in_flight=tuple(_in_flight(*message) for message in self.in_flight),
             roles=tuple(self.roles),
-            names=TypeNames(self.field_names, SavedNames(self.renamed_types, self.renamed_tasks), self.field_types),
+            names=TypeNames(self.field_names, current_names, self.field_types),
             previous_task_steps=self.previous_task_steps,
             systems=self.systems,
             zones=self.zones,
@@ -93,6 +98,7 @@ class RecordingFile(msgspec.Struct, frozen=True):
             layer_view=None if self.layers is None else SavedLayerView(self.layers),
             missing=self.missing,
             states=self.states,
+            alterations=self.alterations,
         )
         return with_events(recording, (self.event_types[index] for index in self.type_of_event))
 
@@ -117,6 +123,9 @@ def encode(run: Run, recording: Recording) -> bytes:
         field_types=dict(recording.names.field_types),
         renamed_types=renamed_types,
         renamed_tasks=renamed_tasks,
+        shared_tags=recording.names.current.shared_tags,
+        node_packages=dict(recording.names.current.node_packages),
+        alterations=list(recording.alterations),
         event_types=[EventType.of(kind) for kind in index_of],
         type_of_event=[index_of[kind] for kind in kinds],
         in_flight=[

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Any
 
 from reports.recording import recording_of, records_with_current_names
 from sim.execution.result import FiredFault, Run
+from sim.explore.traces.records import TraceRecord
 from sim.faults import FAULTS
 from sim.world import trace as codes
 from sim.world.link_rule import ENCODER
@@ -33,9 +34,12 @@ def messages(run: Run) -> "DataFrame":
     - kind (category): the type of the message; for an RPC, the type of its body
     - bytes (int32): the size, including headers
     - fate (category): one of `FATES`
-    - fault (category): the faults that could explain the fate, or `network` for loss and the like without a fault
+    - fault (category): the Byzantine fault that altered or forged the message. Otherwise the faults that could explain
+      the fate, or `network` for loss and the like without a fault
     - id (int64): the number of the trace record
     - cause (int64): the number of the trace record that led to the send; it may be another message's `id`
+    - altered (string): for an altered or forged message that was delivered or lost, what the Byzantine node sent
+    - original, change (string): for an altered message, what the honest code sent, and the fields that differ
 
     The fate `cut` means that a partition blocked the message, and `down` that the receiver was down. `duplicate` marks
     a further delivery of the same message.
@@ -43,9 +47,15 @@ def messages(run: Run) -> "DataFrame":
     import numpy as np
     import pandas as pd
 
-    rows = [*_delivered_or_lost(run), *_in_flight(run)]
+    records = records_with_current_names(run)
+    rows = [*_delivered_or_lost(run, records), *_in_flight(run)]
     sent, delivered, source, target, kind, size, fate, number, cause, _ = zip(*rows, strict=True) if rows else [()] * 10
     nodes = [*run.servers, *run.clients]
+    lies = {record.number: record.lie for record in records if record.lie is not None}
+    lie_of_row = [lies.get(id_) for id_ in number]
+    faults = [
+        lie.fault if lie else _responsible_faults(run.fired, row) for lie, row in zip(lie_of_row, rows, strict=True)
+    ]
     return pd.DataFrame(
         {
             "sent_ns": np.asarray(sent, dtype=np.int64),
@@ -55,9 +65,12 @@ def messages(run: Run) -> "DataFrame":
             "kind": pd.Categorical(kind),
             "bytes": np.asarray(size, dtype=np.int32),
             "fate": pd.Categorical(fate, categories=list(FATES)),
-            "fault": pd.Categorical(_fault_column(run, rows)),
+            "fault": pd.Categorical(faults),
             "id": np.asarray(number, dtype=np.int64),
             "cause": np.asarray(cause, dtype=np.int64),
+            "altered": pd.array([lie.sent if lie else None for lie in lie_of_row], dtype="string"),
+            "original": pd.array([(lie and lie.original) or None for lie in lie_of_row], dtype="string"),
+            "change": pd.array([(lie and lie.change) or None for lie in lie_of_row], dtype="string"),
         }
     )
 
@@ -78,10 +91,10 @@ def current_kinds(run: Run, kinds: Sequence[str]) -> list[str]:
     return [kind if kind in names.values() else names.get(kind, kind) for kind in kinds]
 
 
-def _delivered_or_lost(run: Run) -> Iterable[MessageRow]:
+def _delivered_or_lost(run: Run, records: Sequence[TraceRecord]) -> Iterable[MessageRow]:
     has_duplicates = run.counts.duplicated > 0
     seen: set[tuple[object, ...]] = set()
-    for record, renamed in zip(recording_of(run).records, records_with_current_names(run), strict=True):
+    for record, renamed in zip(recording_of(run).records, records, strict=True):
         if record[1] not in (codes.DELIVER, codes.LOST):
             continue
         t_ns, code, source, target, sent_ns, cause, message = record[:7]
@@ -113,10 +126,6 @@ def _in_flight(run: Run) -> Iterable[MessageRow]:
             message.cause,
             run.virtual_ns,
         )
-
-
-def _fault_column(run: Run, rows: Sequence[MessageRow]) -> list[str | None]:
-    return [_responsible_faults(run.fired, row) for row in rows]
 
 
 def _responsible_faults(fired: Sequence[FiredFault], row: MessageRow) -> str | None:

@@ -16,6 +16,8 @@ def payload_type(record: TraceRecord) -> str:
     """Return the type name of the payload."""
     payload = record.payload
     assert payload is not None, "only messages and events have a kind"
+    if record.lie is not None:  # a type of its own, which the page can highlight and filter
+        return f"{_type_name(payload)} ({'altered' if record.lie.original else 'forged'})"
     # For speed, call `_type_name` only if the payload may have a body (a nested list) or be a refusal.
     return _type_name(payload) if list in map(type, payload) or payload[0] == "Answer" else str(payload[0])
 
@@ -24,7 +26,8 @@ def payload_text(record: TraceRecord) -> str:
     """Return the fields of the payload as text, without the type name."""
     payload = record.payload
     assert payload is not None, "only messages and events have contents"
-    return escape_and_truncate(record.in_words or _format_fields(payload), CONTENT_MAX)
+    text = escape_and_truncate(record.in_words or _format_fields(payload), CONTENT_MAX)
+    return text if record.lie is None else f"{text}; {escape_and_truncate(str(record.lie), 3 * CONTENT_MAX)}"
 
 
 def _type_name(payload: Payload) -> str:

@@ -22,7 +22,8 @@ from sim.explore.debugger.values import ABSENT
 from sim.explore.failure import CRASH_CHECK
 from sim.explore.fault_words import with_fault_settings
 from sim.explore.traces.causal_trace import RankedSelection, evidence_records, trigger_of
-from sim.explore.traces.records import TraceRecord, format_payload, records_of, use_type_names_of
+from sim.explore.traces.lies import with_lies
+from sim.explore.traces.records import TraceRecord, format_payload, records_of, type_names_of
 from sim.explore.traffic.connections import connections_of, with_speech
 from sim.output.suggestions import did_you_mean
 from sim.scenario.loader import LoadedScenario
@@ -88,9 +89,11 @@ class Timeline:
         self.origin_ns = world.origin
         self.end_ns, self.printed = world.now, tuple(world.printed)
         self.fingerprint = "" if self.run is None else self.run.fingerprint
-        use_type_names_of(self.scenario)
+        names = type_names_of(self.scenario)
+        names.use()
         decoded = list(world.trace.records())[: len(self._raw)]  # closing the tasks writes some more
         records = records_of(decoded, previous_task_steps=world.trace.follows)
+        records = with_lies(records, world.alterations.entries, names.current)
         self.connections = connections_of(records) if self.programs else []
         self.records = with_fault_settings(with_speech(records, self.connections), self.run.fired if self.run else ())
         self._causes = RankedSelection(self.records)

@@ -20,6 +20,7 @@ from sim.world.units import format_ns
 CAUSAL_TRACE_MAX = 30
 _NODE_AT_TIME = re.compile(r"([\w/.-]+) at (\d[\d.]*(?:ns|us|ms|s|m|h))")
 _SIBLINGS_MAX = 4
+_LIES_MAX = 3
 
 # The ranks of selected records, from the most relevant to the least.
 EVIDENCE_RANK = 0
@@ -44,6 +45,7 @@ def causal_trace(records: Sequence[TraceRecord], verdict: Verdict, limit: int = 
     start = min(record.number for record in selection.selected(max_rank=CAUSE_RANK))
     selection.add_handler_output()
     selection.add_sibling_messages()
+    selection.add_lies()
     selection.add_faults(start)
     return selection.most_relevant(limit, max_rank=_ENDED_FAULT_RANK - 1)
 
@@ -186,6 +188,20 @@ class RankedSelection:
             ]
             for other in alike[-_SIBLINGS_MAX:]:
                 self.add(other, _SIBLING_RANK)
+
+    def add_lies(self) -> None:
+        """Add the last altered or forged messages that a node received before one of its selected records."""
+        last_by_node = {self._records[number - 1].node: number for number in sorted(self._rank)}
+        lies = [
+            record
+            for record in self._records[: max(self._rank)]
+            if record.lie is not None
+            and record.code == codes.DELIVER
+            and record.number <= last_by_node.get(record.node, 0)
+        ]
+        selected = [record for record in lies if record.number in self._rank]
+        for record in (selected or lies)[-_LIES_MAX:]:
+            self.add(record, CAUSE_RANK)
 
     def add_faults(self, start: int = 0) -> None:
         """Add the faults, crashes and restarts of the nodes involved.

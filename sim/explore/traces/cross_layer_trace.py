@@ -73,6 +73,7 @@ def cross_layer_trace(
     builder.follow_ids()
     builder.add_lost_messages()
     first = min(record.number for record in builder.selection.selected(max_rank=3))
+    builder.selection.add_lies()
     builder.selection.add_faults(first)
     return builder.selection.most_relevant(limit)
 

@@ -5,21 +5,21 @@ this module looks them up in the loaded classes.
 """
 
 import sys
-import typing
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from functools import cache
 from types import ModuleType
 from typing import Any
 from zlib import crc32
 
-from sim.explore.traces.current_names import CurrentNames
+from sim.execution.deploy import deploy
+from sim.explore.traces.current_names import CurrentNames, NodePackages, decoded_types, has_decoded_type
 from sim.explore.traces.wake_causes import causes_of_wakes
 from sim.model import find_model
+from sim.scenario.deployment import runs_programs
 from sim.scenario.schema import Scenario
 from sim.world import trace as codes
-from sim.world.message import Message, message_and_event_types
+from sim.world.message import message_and_event_types
 from sim.world.own_names import MODELS_PACKAGE, package_of, short_name
 from sim.world.units import format_ns
 
@@ -28,6 +28,27 @@ _DIGEST_LENGTH = 32
 FieldNames = Mapping[str, tuple[tuple[str, ...], ...]]
 """The field names by type name. If several types share a name, those of the scenario's models come first."""
 _in_use: "ContextVar[TypeNames | None]" = ContextVar("_in_use", default=None)
+
+
+@dataclass(frozen=True)
+class Lie:
+    """How a Byzantine node's message differs from the one that its honest code sent."""
+
+    fault: str  # its id
+    behaviour: str
+    sent: str
+    original: str = ""
+    """The honest message. It is empty if the behaviour sent a message of its own."""
+    change: str = ""
+    """The fields that differ, such as ``term 3 -> 4``."""
+
+    def lines(self) -> tuple[str, ...]:
+        if not self.original:
+            return (f"FORGED by fault {self.fault} ({self.behaviour})",)
+        return f"ALTERED by fault {self.fault} ({self.behaviour}): {self.change}", f"the original was {self.original}"
+
+    def __str__(self) -> str:
+        return "; ".join(self.lines())
 
 
 @dataclass(frozen=True)
@@ -43,6 +64,8 @@ class TraceRecord:
     """If this record resumes a task, the number of the record that woke the task."""
     in_words: str = ""
     """What only the whole run shows: the requests or replies in a TCP segment, or the settings of a fault."""
+    lie: "Lie | None" = None
+    """Set if a Byzantine fault altered or forged this message."""
 
     @property
     def node(self) -> str:
@@ -119,7 +142,8 @@ class TraceRecord:
         if self.in_words and self.code == codes.FAULT:
             return f"fault {self.fields[0]} begins: {self.in_words}"
         fields = (*self.fields[:4], [f"`{self.in_words}`"], *self.fields[5:]) if self.in_words else self.fields
-        return str(_FORMATTERS[self.code](*fields))
+        text = str(_FORMATTERS[self.code](*fields))
+        return text if self.lie is None else f"{text}; {self.lie}"
 
     def describe_with_ns(self) -> str:
         """Describe the record, with its time in nanoseconds."""
@@ -264,7 +288,7 @@ class TypeNames:
         name, values = str(payload[0]), payload[1:]
         known = self.fields.get(name, ())
         for names, types in zip(known, self.field_types.get(name, ()), strict=False):
-            if len(types) == len(values) and all(map(_has_type, values, types)):
+            if len(types) == len(values) and all(map(has_decoded_type, values, types)):
                 return names
         return next((names for names in known if len(names) == len(values)), known[0] if known else ())
 
@@ -292,7 +316,18 @@ def type_names_of(scenario: Scenario) -> TypeNames:
                 packages.update(
                     dict.fromkeys(package_of(module) for module in used if module.startswith(f"{MODELS_PACKAGE}."))
                 )
-    return _type_names(tuple(packages))
+    return _type_names(tuple(packages), lambda: _node_packages(scenario))
+
+
+def _node_packages(scenario: Scenario) -> NodePackages:
+    """Return the packages of each actor's class and its base classes, or else those of the actor's model."""
+    packages: dict[str, tuple[str, ...]] = {}
+    for deployment in () if runs_programs(scenario) else deploy(scenario):
+        for node, (factory, _) in deployment.system.factories.items():
+            bases = getattr(getattr(factory, "func", factory), "__mro__", ())
+            packages[node] = tuple(dict.fromkeys(package_of(base.__module__) for base in bases))
+            packages[node] = packages[node] or deployment.model.packages
+    return packages
 
 
 def field_names() -> FieldNames:
@@ -304,7 +339,7 @@ def field_names_of(payload: Sequence[Any]) -> tuple[str, ...]:
     return (_in_use.get() or _type_names(())).fields_of(payload)
 
 
-def _type_names(packages: tuple[str, ...]) -> TypeNames:
+def _type_names(packages: tuple[str, ...], find_node_packages: Callable[[], NodePackages] = dict) -> TypeNames:
     def priority(kind: Any) -> tuple[int, str, bool, tuple[str, ...]]:
         ranks = [index for index, package in enumerate(packages) if kind.__module__.startswith(package)]
         is_replaced = getattr(sys.modules.get(kind.__module__), kind.__name__, None) is not kind
@@ -316,30 +351,10 @@ def _type_names(packages: tuple[str, ...]) -> TypeNames:
     fields = {name: tuple(kind.__struct_fields__ for kind in kinds) for name, kinds in by_name.items()}
     alike = [name for name, known in fields.items() if len(set(map(len, known))) < len(set(known))]
     return TypeNames(
-        fields, CurrentNames(packages), {name: tuple(map(_decoded_types, by_name[name])) for name in alike}
+        fields,
+        CurrentNames(packages, find_node_packages),
+        {name: tuple(map(decoded_types, by_name[name])) for name in alike},
     )
-
-
-@cache
-def _decoded_types(kind: Any) -> tuple[str, ...]:
-    """Name the type that each field has in a decoded trace; empty if it can have several."""
-    try:
-        hints = typing.get_type_hints(kind)
-    except NameError:  # a class that is local to a function
-        hints = {}
-    bases = [typing.get_origin(hints.get(name)) or hints.get(name) for name in kind.__struct_fields__]
-    return tuple(
-        base.__name__ if base in (int, str, bytes, bool) else "list" if _is_decoded_as_list(base) else ""
-        for base in bases
-    )
-
-
-def _is_decoded_as_list(base: object) -> bool:
-    return isinstance(base, type) and issubclass(base, (tuple, Message))
-
-
-def _has_type(value: object, name: str) -> bool:
-    return name in ("", type(value).__name__)
 
 
 def packages_by_type() -> Mapping[str, tuple[str, ...]]:

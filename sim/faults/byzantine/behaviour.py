@@ -110,7 +110,25 @@ class ByzantineNode:
             self.vocabulary.learn(message)
         if to not in self.targets or not self.applies_to(message):
             return ((to, message),)
-        return self.behaviour.outgoing(self, to, message)
+        outgoing = self.behaviour.outgoing(self, to, message)
+        if self.world.trace.keep is not False:
+            outgoing = list(outgoing)
+            is_replaced = (to, message) not in outgoing
+            for target, sent in outgoing:
+                if sent != message:
+                    is_version = is_replaced or kind_of(sent) == kind_of(message)
+                    is_repeated = any(sent is old for old in (*self.recently_sent, *self.recently_received))
+                    self.record_lie(target, sent, message if is_version and not is_repeated else None)
+        return outgoing
+
+    def record_lie(self, to: str, sent: Message, original: Message | None = None) -> None:
+        """Let reports show that `sent` is an altered `original`, or a forgery. This changes no run.
+
+        A behaviour needs to call this only for a message that it passes to `send`.
+        """
+        if self.world.trace.keep is not False:
+            by = self.context.id, self.behaviour.verb
+            self.world.alterations.add(self.name, to, self.world.now, by, sent, original)
 
     def incoming(self, source: str, message: Message) -> bool:
         """Remember an incoming message, and pass it to the behaviour."""
@@ -130,6 +148,7 @@ class ByzantineNode:
     def send(self, to: str, message: Message) -> None:
         """Send a message from this node, bypassing all behaviours."""
         if self.node.up:
+            self.world.alterations.add_if_altered(self.name, to, self.world.now, message)
             (self.node.links.get(to) or self.node.link(to)).send(message)
 
     def deliver(self, source: str, message: Message) -> None:

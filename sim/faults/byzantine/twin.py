@@ -108,6 +108,7 @@ class Twin(Behaviour):
             )
         elif self._connected(faulty, True, to, message):
             faulty.record_misbehaviour(message, to)
+            faulty.record_lie(to, message)
             faulty.send(to, message)  # sends from the original node, bypassing all behaviours
         return ()
 

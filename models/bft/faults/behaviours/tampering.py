@@ -36,6 +36,7 @@ class Tampers(Behaviour):
             to = faulty.stream.choice(faulty.context.roster.servers)
             altered = _altered_copy(faulty, to, Envelope(message.instance, message.body))
             if altered is not None:
+                faulty.record_lie(to, altered)
                 faulty.send(to, altered)
         return True
 
