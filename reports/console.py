@@ -161,7 +161,7 @@ def _share(part: int, whole: int) -> str:
 def _check_lines(run: Run, verbose: bool) -> Iterable[Text]:
     """Yield a line per check.
 
-    Without `verbose`, one line lists all of the model's checks that passed. Another line lists the idle checks, which
+    Without `verbose`, one line lists all of the model's checks that passed. Another line counts the idle checks, which
     had nothing to examine in this run.
     """
     passed = (
@@ -182,7 +182,8 @@ def _check_lines(run: Run, verbose: bool) -> Iterable[Text]:
     if passed:
         yield _line("pass", f"{len(passed)} invariant{'s' * (len(passed) > 1)}", _names(passed))
     if idle:
-        yield _line("unknown", f"{len(idle)} invariant{'s' * (len(idle) > 1)}", f"nothing to judge: {_names(idle)}")
+        count = format_count(len(idle), "other check" if passed or shown else "check")
+        yield Text(f"        {count:<{_NAME_WIDTH}} had nothing to judge in this run; -v lists them", "dim")
 
 
 def _names(verdicts: Sequence[Verdict]) -> str:
@@ -194,6 +195,8 @@ def check_line(verdict: Verdict) -> Text:
     if verdict.known:
         detail = escape_invisible(f"{verdict.detail} ({verdict.known})")
         return Text.assemble("  ", ("known ", "yellow"), f"{_fit_name(verdict.check):<{_NAME_WIDTH}} ", detail)
+    if verdict.idle:  # it casts no doubt on the run, so it does not get the label of an unknown verdict
+        return Text(f"  {'-':<5} {_fit_name(verdict.check):<{_NAME_WIDTH}} {escape_invisible(verdict.detail)}", "dim")
     return _line(verdict.status, verdict.check, escape_invisible(verdict.detail))
 
 

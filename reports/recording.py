@@ -22,10 +22,12 @@ from sim.explore.debugger.steps import packets_in_flight
 from sim.explore.traces.current_names import SavedNames
 from sim.explore.traces.excerpt import TraceExcerpt
 from sim.explore.traces.layers import LayerView, layer_view_of
+from sim.explore.traces.lies import with_lies
 from sim.explore.traces.records import TraceRecord, TypeNames, records_of, type_names_of
-from sim.model import describe_user_error, find_model
+from sim.model import Roles, describe_user_error, find_model
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.schema import Scenario, SystemEntry
+from sim.world.alterations import Alteration
 from sim.world.crash_site import ModelCrash
 from sim.world.message import CallReply, CallRequest, Emitted, Event, Message, tag_of
 from sim.world.output_mode import repeating
@@ -83,6 +85,8 @@ class Recording:
     """What the recording lacks and why, in one line."""
     states: Sequence[LoggedChange] = ()
     """The changes of the actors' fields, if the run was recorded with them."""
+    alterations: Sequence[Alteration] = ()
+    """The messages that Byzantine nodes altered or forged."""
 
     @cached_property
     def records(self) -> tuple[list[Any], ...]:
@@ -91,12 +95,16 @@ class Recording:
 
     def with_current_names(self) -> Sequence[TraceRecord]:
         """Return the trace with causes and current names. Record number n is at index n - 1."""
-        if self.numbers is not None:
-            numbered = list(zip(self.numbers, self.records, strict=True))
-            return TraceExcerpt.of(numbered, self.names.current, self.previous_task_steps)
         context = copy_context()  # the type names are a context variable; leave the caller's unchanged
         context.run(self.names.use)
-        return tuple(context.run(records_of, self.records, 0, self.previous_task_steps))
+        names = self.names.current
+        if self.numbers is not None:
+            excerpt = TraceExcerpt.of(
+                list(zip(self.numbers, self.records, strict=True)), names, self.previous_task_steps
+            )
+            return TraceExcerpt(context.run(with_lies, excerpt, self.alterations, names))
+        records = context.run(records_of, self.records, 0, self.previous_task_steps)
+        return tuple(context.run(with_lies, records, self.alterations, names))
 
 
 @dataclass(frozen=True, repr=False, kw_only=True)
@@ -172,6 +180,7 @@ def run_recorded(
         systems={name: node.system for name, node in world.nodes.items() if node.system},
         zones={name: node.zone for name, node in world.nodes.items() if node.zone},
         byzantine=tuple(world.byzantine),
+        alterations=tuple(world.alterations.entries),
         missing=tracker.error,
         states=() if log is None else log.changes,
     )
@@ -223,8 +232,7 @@ class RoleTracker:
         self._world = world
         self._records_seen = 0
         self._role_functions = {
-            name: {role: holders for role, holders in find_model(entry.model).roles.items() if ":" not in role}
-            for name, entry in scenario.systems.items()
+            name: _by_precedence(find_model(entry.model).roles) for name, entry in scenario.systems.items()
         }
         self._servers = {
             system: [node for node in world.nodes.values() if node.system == system and not node.is_client]
@@ -250,6 +258,14 @@ class RoleTracker:
                 if self._current_roles.get(node.name) != role:
                     self._current_roles[node.name] = role
                     self.changes.append(RoleChange(self._world.now, node.name, role))
+
+
+def _by_precedence(roles: Roles) -> Roles:
+    """Order the roles so that the last one of a server is shown. The leader of a layer outranks its other roles."""
+    leaders = [role for role in reversed(list(roles)) if role.endswith("/leader")]
+    return {
+        role: roles[role] for role in (*(role for role in roles if role not in leaders), *leaders) if ":" not in role
+    }
 
 
 def messages_in_flight(world: World) -> list[InFlightMessage]:

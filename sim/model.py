@@ -228,6 +228,13 @@ class Model:
     """Takes a system's `parameters:`, and returns the `roles` that it has only with those."""
     needs_only_majority: Callable[[Mapping[str, object]], bool] = lambda _: False
     """Takes a system's `parameters:`, and tells whether its programs elect a leader and work with any majority."""
+    servers_needed: Callable[[Any], int] | None = None
+    """Takes the parameters and returns the number of servers that they imply. A scenario may then omit `nodes`."""
+    fixed_roles: Callable[[Any, Sequence[str]], Mapping[str, Sequence[str]]] = lambda _, __: {}
+    """Takes the parameters and the servers' names, and returns the servers of each role that never moves.
+
+    Such a role also selects servers that are down, and can define a zone. A name in `roles` takes precedence.
+    """
     _described_build: object = field(default=None, repr=False, compare=False)
 
     def __post_init__(self) -> None:

@@ -5,7 +5,7 @@ class Settings(Parameters):
     chunk: Size = 4096                # 4KiB
 """
 
-from sim.world.quantities import Bandwidth, Drift, Duration, DurationRange, Probability, Rate, Size
+from sim.world.quantities import VERSIONED, Bandwidth, Drift, Duration, DurationRange, Probability, Rate, Size
 from sim.world.units import PERCENT
 
-__all__ = ["PERCENT", "Bandwidth", "Drift", "Duration", "DurationRange", "Probability", "Rate", "Size"]
+__all__ = ["PERCENT", "VERSIONED", "Bandwidth", "Drift", "Duration", "DurationRange", "Probability", "Rate", "Size"]

@@ -69,6 +69,8 @@ class CheckContext:
     """The names of all checks that the scenario lists."""
     may_emit: Callable[[str], bool]
     """Tells whether the model can emit the event of a given name."""
+    model_checks: tuple[str, ...] = ()
+    """The names of the checks that the model brings."""
 
 
 class NotApplicable(Exception):
@@ -124,6 +126,9 @@ class Check:
         options. The override may raise NotApplicable, or return None to skip the system.
         """
         return cls(*args, **options)
+
+    def configure(self, **options: Any) -> None:
+        """Take the options of a listed check that has left its work to this check of the model."""
 
     @property
     def violated(self) -> bool:

@@ -1,6 +1,6 @@
 """Creates the checks of a run, from its scenario and its models, and subscribes them to the simulation's events."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from sim.checks.check import Check, NotApplicable, RunRecord
@@ -114,6 +114,7 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
     checks: list[BoundCheck] = []
     qualifiers = {name: name if len(deployments) > 1 else "" for name in scenario.systems}
     all_nodes = frozenset(name for deployment in deployments for name in deployment.system.factories)
+    left_to_model: dict[tuple[str, str], Mapping[str, object]] = {}  # the options, by system and check
     for entry in scenario.checks:
         for deployment in deployments if entry.check_class.per_system else deployments[:1]:
             system = deployment.system
@@ -130,6 +131,8 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
                 )
             elif check is not None:
                 checks.append(BoundCheck(check, all_nodes, from_model=False))
+            else:
+                left_to_model[system.name, entry.name] = entry.options
     for deployment in deployments:
         model, system = deployment.model, deployment.system
         nodes = frozenset(system.factories)
@@ -140,9 +143,11 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
             if not check.name:
                 check.name = name
             aliases = tuple(old for old, new in model.aliases.items() if new == name)
+            if (options := left_to_model.get((system.name, name))) is not None:
+                check.configure(**options)
             if check.per_system or len(deployments) == 1:
                 qualifier = qualifiers[system.name]
-                checks.append(BoundCheck(check, nodes, from_model=True, system=qualifier, aliases=aliases))
+                checks.append(BoundCheck(check, nodes, from_model=options is None, system=qualifier, aliases=aliases))
             elif not any(bound.from_model and bound.name == check.name for bound in checks):
                 checks.append(BoundCheck(check, all_nodes, from_model=True, aliases=aliases))
     return [*checks, *_of_tests(scenario, all_nodes), *_of_requests(scenario, all_nodes)]

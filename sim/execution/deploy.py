@@ -107,6 +107,15 @@ def without_spared(whole: Roster, scenario: Scenario) -> Roster:
     return replace(whole, servers=servers, clients=(*whole.clients, *spared))
 
 
+def servers_in_order(deployments: Sequence[Deployment]) -> tuple[str, ...]:
+    """Return the servers as n1, n2, ... for display. A model may create them in another order, or add its own."""
+    names: dict[str, None] = {}
+    for system in (deployment.system for deployment in deployments):
+        created = [name for name, (_, is_client) in system.factories.items() if not is_client]
+        names |= dict.fromkeys((*filter(set(created).__contains__, system.servers), *created))
+    return tuple(names)
+
+
 def _roster(
     scenario: Scenario, deployments: Sequence[Deployment], role: Callable[[str], tuple[str, ...]] | None = None
 ) -> Roster:
@@ -117,16 +126,20 @@ def _roster(
     clients = tuple(name for name, is_client in names if is_client)
     only_system = deployments[0].system.name if len(deployments) == 1 else ""
     if role is None:
-        return Roster(servers, clients, system=only_system)
+        return Roster(servers, clients, role=partial(_nodes_in_role, deployments, None), system=only_system)
     return Roster(servers, clients, _zones(scenario, deployments), role, only_system)
 
 
-def _nodes_in_role(deployments: Sequence[Deployment], world: World, role: str) -> tuple[str, ...]:
+def _nodes_in_role(deployments: Sequence[Deployment], world: World | None, role: str) -> tuple[str, ...]:
+    """Without a world, only the roles that never move have nodes."""
     holders: list[str] = []
     for deployment in deployments:
         select = deployment.model.roles_with(vars(deployment.system.parameters)).get(role)
-        if select is not None:
-            holders += select(_running_actors(world, deployment.system.servers))
+        system = deployment.system
+        if select is not None and world is not None:
+            holders += select(_running_actors(world, system.servers))
+        else:
+            holders += deployment.model.fixed_roles(system.parameters, system.servers).get(role, ())
     return tuple(holders)
 
 

@@ -32,6 +32,12 @@ class FiredFault:
     effect: str = ""  # a short description for people, such as "disk torn"
     written: dict[str, object] = field(default_factory=dict)
 
+    @property
+    def is_permanent(self) -> bool:
+        """Whether its targets stay down although it was healed: a crash with `restart: never`."""
+        crash = self.written.get("crash")
+        return isinstance(crash, dict) and crash.get("restart") == "never"
+
 
 @dataclass(frozen=True)
 class SkippedFault:
@@ -194,8 +200,7 @@ class Run:
                 (STATUS_LABELS["pass"], f"{len(passed)} invariants", ", ".join(result.check for result in passed))
             )
         if idle:
-            names = ", ".join(result.check for result in idle)
-            rows.append((STATUS_LABELS["unknown"], f"{len(idle)} invariants", f"nothing to judge: {names}"))
+            rows.append(("", f"{len(idle)} other checks", "had nothing to judge in this run; `checks` lists them"))
         summary = (
             f"faults: {len(self.fired)} fired, {len(self.skipped)} skipped; {counts.sent:,} messages, {counts.lost:,} "
             f"of them lost; operations: {counts.ok:,} ok, {counts.fail:,} fail, {counts.unknown:,} unknown; "

@@ -23,7 +23,7 @@ from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import NO_CLIENTS, Verdict
 from sim.execution.check_setup import make_checks
-from sim.execution.deploy import Deployment, build_world, deploy, roster, without_spared
+from sim.execution.deploy import Deployment, build_world, deploy, roster, servers_in_order, without_spared
 from sim.execution.exposure import FaultExposure
 from sim.execution.known import with_known
 from sim.execution.program_phases import NeverReady, ProgramPhases
@@ -379,7 +379,7 @@ class Running:
             skipped=tuple(SkippedFault(fault.id, fault.kind, fault.at_ns, fault.reason) for fault in injector.skipped),
             history=history,
             counts=self._counts(history),
-            servers=self._roster.servers,
+            servers=servers_in_order(self._deployments),
             clients=self._roster.clients,
             virtual_ns=world.now,
             wall_s=_real_clock() - self._started_s,

@@ -21,6 +21,7 @@ def create_check(entry: CheckEntry, scenario: Scenario, system: str) -> Check | 
         ),
         listed=tuple(check.name for check in scenario.checks),
         may_emit=partial(may_emit, model),
+        model_checks=tuple(model.checks),
     )
     check = entry.check_class.from_scenario(context, **entry.options)
     if check is not None and not check.name:

@@ -22,6 +22,7 @@ from sim.scenario.check_context import create_check
 from sim.scenario.deployment import (
     REQUEST_CHECKS,
     client_names,
+    fixed_roles,
     recorded_workload,
     runs_programs,
     server_names,
@@ -274,6 +275,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
 def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:
     names = [*(name for group in server_names(scenario).values() for name in group), *client_names(scenario)]
     roles = [role for name, model in models.items() for role in model.roles_with(scenario.systems[name].parameters)]
+    roles += fixed_roles(scenario)
     seen: dict[str, int] = {}
     for index, entry in enumerate(scenario.faults):
         yield from _validate_selectors(index, entry, names, roles, tuple(scenario.systems))

@@ -2,6 +2,8 @@
 
 from contextlib import suppress
 
+from pydantic import ValidationError
+
 from sim.model import Model, Parameters, Software, System, find_model
 from sim.scenario.schema import Scenario, SystemEntry, WorkloadEntry
 from sim.world.quantities import DURATION
@@ -20,6 +22,22 @@ def server_names(scenario: Scenario) -> dict[str, tuple[str, ...]]:
         first = find_model(entry.model).first_server_number
         names[name] = tuple(f"n{i}" if single_system else f"{name}/n{i}" for i in range(first, first + entry.nodes))
     return names
+
+
+def fixed_roles(scenario: Scenario) -> dict[str, tuple[str, ...]]:
+    """Return the servers of each role that never moves, in all systems."""
+    roles: dict[str, tuple[str, ...]] = {}
+    for system, servers in server_names(scenario).items():
+        entry = scenario.systems[system]
+        model = find_model(entry.model)
+        if model.fixed_roles is Model.fixed_roles:
+            continue
+        with suppress(ValidationError):  # validation reports it
+            parameters = model.parameters.model_validate(dict(entry.parameters))
+            if not any(model.validate(parameters, entry.nodes)):
+                for role, holders in model.fixed_roles(parameters, servers).items():
+                    roles[role] = (*roles.get(role, ()), *holders)
+    return roles
 
 
 def servers_for_faults(scenario: Scenario) -> dict[str, tuple[str, ...]]:

@@ -17,7 +17,7 @@ from sim.faults.fault import Fault
 from sim.faults.kinds import expanded, without_kinds
 from sim.model import find_model
 from sim.scenario.aliases import with_original_names
-from sim.scenario.deployment import has_leader
+from sim.scenario.deployment import fixed_roles, has_leader
 from sim.scenario.episodes import drawn_faults
 from sim.scenario.nemesis import FAULTS_MAX, FaultGenerator, Outage, max_down_of, outage_of, without_leader
 from sim.scenario.planned import PlannedFault
@@ -60,11 +60,25 @@ def draw_plan(scenario: Scenario, seed: int, servers: int) -> Plan:
     if scenario.nemesis is not None:
         restart_delay = scenario.machines.restart
         outages = [
-            outage_of(fault, settle_start_ns, servers, restart_delay) for fault in faults if fault.at_ns is not None
+            outage_of(fault, settle_start_ns, _servers_in_reach(scenario, fault, servers), restart_delay)
+            for fault in faults
+            if fault.at_ns is not None
         ]
         faults += _nemesis_faults(scenario, scenario.nemesis, seed, servers, outages, notes)
     faults.sort(key=lambda fault: -1 if fault.at_ns is None else fault.at_ns)
     return Plan(tuple(faults), tuple(notes), scenario.version)
+
+
+def _servers_in_reach(scenario: Scenario, planned: PlannedFault, servers: int) -> int:
+    """A fault that selects only roles which never move, such as one anchor, cannot take other servers down."""
+    members = [member for _, selector in planned.fault.selectors()[:1] for member in selector]
+    if not members or not all(member.startswith("role:") for member in members):
+        return servers
+    roles = [member.removeprefix("role:") for member in members]
+    fixed = fixed_roles(scenario)
+    moving = {role for entry in scenario.systems.values() for role in find_model(entry.model).roles}
+    is_fixed = all(role in fixed and role not in moving for role in roles)
+    return len({name for role in roles for name in fixed[role]}) if is_fixed else servers
 
 
 def _nemesis_faults(

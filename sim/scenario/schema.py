@@ -59,7 +59,10 @@ class SystemEntry(Section):
     model: str
     """A shipped model such as `raft` or `program`, or your own as `module:NAME`."""
     nodes: Annotated[int, Field(strict=True, ge=1, le=100_000)] = 3
-    """The number of servers. They are n1, n2, ..., or `SYSTEM/n1`, ... if there are several systems."""
+    """The number of servers. They are n1, n2, ..., or `SYSTEM/n1`, ... if there are several systems.
+
+    The parameters of some models, such as `stack`, imply the number.
+    """
     mutant: str | None = None
     """The name of one of the model's planted bugs, to switch it on."""
     parameters: dict[str, object] = {}

@@ -7,8 +7,11 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
+from pydantic import ValidationError
+
 from sim.model import UnknownModel, find_model
 from sim.scenario.schema import expand_nemesis
+from sim.world.quantities import VERSIONED
 
 
 class Default(NamedTuple):
@@ -20,13 +23,25 @@ class Default(NamedTuple):
     value: object
     why: str
     applies: Callable[[Mapping[str, Any]], bool] = lambda _: True
-    """Takes the mapping that holds the key."""
+    """Takes the mapping that holds the key or, for a model's parameter, the system."""
 
 
 def _runs_a_program(system: Mapping[str, Any]) -> bool:
     with suppress(UnknownModel):  # validation reports it
         return find_model(str(system.get("model"))).is_program
     return False
+
+
+def _of_models(since: int, name: str, earlier: object, value: object, why: str) -> Default:
+    """Return the default of a parameter, for the models that have it and mark it as `VERSIONED`."""
+
+    def applies(system: Mapping[str, Any]) -> bool:
+        with suppress(UnknownModel):
+            field = find_model(str(system.get("model"))).parameters.model_fields.get(name)
+            return field is not None and VERSIONED in field.metadata
+        return False
+
+    return Default(since, f"systems.*.parameters.{name}", earlier, value, why, applies)
 
 
 def _is_auto(nemesis: Mapping[str, Any]) -> bool:
@@ -70,6 +85,9 @@ DEFAULTS: Final = (
     Default(3, "recovery.back_off", False, True, "A recovery that cannot succeed costs little."),
     Default(3, "first_start", "every-run", "once", "Containers initialise themselves once.", _has_containers),
     Default(3, "seeds_per_boot", 1, 16, "With containers, a sweep starts most runs from a snapshot.", _has_containers),
+    _of_models(3, "operator", False, True, "The stack adds a wiped replica to its Raft group again."),
+    _of_models(3, "read_ledger", "0s", "1s", "With organisations, the stack's clients read the shared ledger."),
+    _of_models(3, "collectives", False, True, "A gang of Veriflow saves only the work that all members have done."),
 )  # fmt: skip
 
 
@@ -81,6 +99,14 @@ def fill_defaults(data: dict[str, Any]) -> None:
     """Write the defaults of its version into a parsed scenario, wherever it gives no value."""
     for default in _defaults_of(data.get("version")):
         _set_default(data, default, default.value)
+    for system in _mappings_at(data.get("systems"), ["*"]):
+        _fill_implied_nodes(system)
+
+
+def _fill_implied_nodes(system: dict[str, Any]) -> None:
+    with suppress(UnknownModel, ValidationError):  # validation reports them
+        if "nodes" not in system and (model := find_model(str(system.get("model")))).servers_needed is not None:
+            system["nodes"] = model.servers_needed(model.parameters.model_validate(system.get("parameters") or {}))
 
 
 def spelt_out(fault: dict[str, Any], version: int) -> dict[str, Any]:
@@ -92,6 +118,11 @@ def spelt_out(fault: dict[str, Any], version: int) -> dict[str, Any]:
 
 def _set_default(data: dict[str, Any], default: Default, value: object) -> None:
     *outer, key = default.path.split(".")
+    if outer == ["systems", "*", "parameters"]:  # `applies` takes the system, which may have no parameters yet
+        for system in filter(default.applies, _mappings_at(data.get("systems"), ["*"])):
+            if isinstance(parameters := system.get("parameters", {}), dict):
+                system["parameters"] = {key: value} | parameters  # a copy, because systems may share a YAML anchor
+        return
     if outer == ["nemesis"]:  # most scenarios have none
         if data.get("nemesis") == "auto":
             data["nemesis"] = {"auto": True}

@@ -298,3 +298,6 @@ LatencyField = Annotated[
     ),
 ]
 """A distribution of durations: a constant such as `1ms`, or a mapping with its name."""
+
+VERSIONED = "its default depends on the scenario's version"
+"""Annotates a parameter that the table in `sim/scenario/versions.py` lists. Another model may use the same name."""

@@ -51,8 +51,10 @@ class Linearizable(Check):
     @classmethod
     def from_scenario(
         cls, context: CheckContext, /, budget: Annotated[int, Field(strict=True, ge=1, le=10**9)] = 500_000
-    ) -> Self:
+    ) -> Self | None:
         if context.spec is None:
+            if cls.name in context.model_checks:  # the model records a history of its own, and checks that
+                return None
             raise NotApplicable("no model of this scenario has a history to check")
         return cls(SPECS[context.spec], budget)
 
