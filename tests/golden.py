@@ -47,7 +47,7 @@ SCENARIOS: dict[str, tuple[str, ...]] = {
     "scenarios/streams/swarm.yaml": (),
     "scenarios/tyche/swarm.yaml": MIDDLING,
     "scenarios/ui_navigator/swarm.yaml": MIDDLING,
-    "scenarios/veriflow/swarm.yaml": MIDDLING,
+    "scenarios/veriflow/swarm.yaml": (*MIDDLING, "systems.cluster.parameters.collectives=false"),
 }
 """Scenario -> what is laid over it, to be quick"""
 

@@ -182,6 +182,12 @@ class QuotaExceeded(Event):
     buffered: int
 
 
+class JournalCorrupt(Event):
+    """The party refuses to start, because whole records follow a bad one at this byte of its journal."""
+
+    offset: int
+
+
 class Resumed(Event):
     """The party restarted and replays this many messages from its journal."""
 

@@ -5,7 +5,7 @@ from typing import Annotated, Literal
 from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, model_validator
 
 from sim import MS, SECOND, Duration, DurationRange, Parameters
-from sim.parameters import Probability, Size
+from sim.parameters import VERSIONED, Probability, Size
 
 _range = TypeAdapter(DurationRange).validate_python
 
@@ -81,6 +81,11 @@ class Settings(Parameters):
     """Whether a job may evict others to even out the queues' shares, besides by priority and to reclaim quota."""
     elect: bool = True
     """If false, all schedulers and controllers act at once."""
+    collectives: Annotated[bool, VERSIONED] = False
+    """Whether a gang saves only the work that all its members have done. It is true by default from version 3 on.
+
+    If it is false, the first member saves its own work. It can then finish the job alone, which violates `gang-whole`.
+    """
     renew: Duration = 500 * MS
     """How often a node renews its lease."""
     lost: Duration = 2 * SECOND

@@ -11,7 +11,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 12
-    parameters: {types: [a100], until: 3s, patience: 14s, resync: 2s, tolerance: 1s, pods_ready: 4s, age_max: 3s, preempt_wait: 1s, work: 20ms..150ms}
+    parameters: {collectives: true, types: [a100], until: 3s, patience: 14s, resync: 2s, tolerance: 1s, pods_ready: 4s, age_max: 3s, preempt_wait: 1s, work: 20ms..150ms}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 60s
 settle: 35s
 systems:
-  cluster: {model: veriflow, nodes: 16, parameters: {until: 14s, patience: 28s, age_max: 10s, leader: 600ms}}
+  cluster: {model: veriflow, nodes: 16, parameters: {collectives: true, until: 14s, patience: 28s, age_max: 10s, leader: 600ms}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 45s
 settle: 30s
 systems:
-  cluster: {model: veriflow, nodes: 16, parameters: {until: 14s, patience: 25s, age_max: 10s}}
+  cluster: {model: veriflow, nodes: 16, parameters: {collectives: true, until: 14s, patience: 25s, age_max: 10s}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 72s
 settle: 57s
 systems:
-  cluster: {model: veriflow, nodes: 16, parameters: {until: 14s, work: 3s..8s, patience: 48s}}
+  cluster: {model: veriflow, nodes: 16, parameters: {collectives: true, until: 14s, work: 3s..8s, patience: 48s}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -12,7 +12,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 9
-    parameters: {apis: 1, schedulers: 1, controllers: 1, elect: false, until: 8s, resync: 1s, preempt_wait: 500ms, ttl: 4s, final: 10%, flaky: 20%, huge: 3%}
+    parameters: {collectives: true, apis: 1, schedulers: 1, controllers: 1, elect: false, until: 8s, resync: 1s, preempt_wait: 500ms, ttl: 4s, final: 10%, flaky: 20%, huge: 3%}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -12,7 +12,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 11
-    parameters: {controllers: 1, types: [a100], renew: 300ms, lost: 700ms, tolerance: 300ms, leader: 1s, call_timeout: 200ms, checkpoint_every: 150ms, age_max: 1s, preempt_wait: 1s, retries: 1, final: 10%, flaky: 30%, history: 10, compact: 15}
+    parameters: {collectives: true, controllers: 1, types: [a100], renew: 300ms, lost: 700ms, tolerance: 300ms, leader: 1s, call_timeout: 200ms, checkpoint_every: 150ms, age_max: 1s, preempt_wait: 1s, retries: 1, final: 10%, flaky: 30%, history: 10, compact: 15}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

@@ -13,7 +13,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 11
-    parameters: {controllers: 1, types: [a100], elect: false, renew: 300ms, lost: 1500ms, tolerance: 300ms, bookmark: 200ms, call_timeout: 250ms, grace: 100ms, backoff: 20ms, checkpoint_every: 100ms, age_max: 2s, preempt_wait: 500ms, retries: 6, flaky: 30%, final: 10%, ttl: 100ms}
+    parameters: {collectives: true, controllers: 1, types: [a100], elect: false, renew: 300ms, lost: 1500ms, tolerance: 300ms, bookmark: 200ms, call_timeout: 250ms, grace: 100ms, backoff: 20ms, checkpoint_every: 100ms, age_max: 2s, preempt_wait: 500ms, retries: 6, flaky: 30%, final: 10%, ttl: 100ms}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

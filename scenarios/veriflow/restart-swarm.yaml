@@ -12,7 +12,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 10
-    parameters: {schedulers: 1, controllers: 1, types: [a100], elect: false, members: 2, gpus: 2, work: 500ms..3s, call_timeout: 200ms, queues: [{name: research, nominal: 16}]}
+    parameters: {collectives: true, schedulers: 1, controllers: 1, types: [a100], elect: false, members: 2, gpus: 2, work: 500ms..3s, call_timeout: 200ms, queues: [{name: research, nominal: 16}]}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
   loss: 5%

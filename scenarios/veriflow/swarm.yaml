@@ -10,7 +10,7 @@ seed: 1
 duration: 85s
 settle: 0s
 systems:
-  cluster: {model: veriflow, nodes: 16, parameters: {until: 28s, patience: 45s, flaky: 15%, final: 5%, huge: 2%, ttl: 6s, age_max: 10s, history: 200, queues: [{name: research, nominal: 3, borrow: 3, lend: 2}, {name: batch, nominal: 2, borrow: 4, lend: 2}, {name: serving, nominal: 3, borrow: 4, lend: 3, weight: 2}]}}
+  cluster: {model: veriflow, nodes: 16, parameters: {collectives: true, until: 28s, patience: 45s, flaky: 15%, final: 5%, huge: 2%, ttl: 6s, age_max: 10s, history: 200, queues: [{name: research, nominal: 3, borrow: 3, lend: 2}, {name: batch, nominal: 2, borrow: 4, lend: 2}, {name: serving, nominal: 3, borrow: 4, lend: 3, weight: 2}]}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
   loss: 0.2%

@@ -13,7 +13,7 @@ systems:
   cluster:
     model: veriflow
     nodes: 10
-    parameters: {schedulers: 1, controllers: 1, types: [a100], until: 9s, patience: 16s, resync: 2s, relist: 5s, tolerance: 1s, pods_ready: 4s, age_max: 3s, preempt_wait: 1s, retries: 2, final: 5%, huge: 2%}
+    parameters: {collectives: true, schedulers: 1, controllers: 1, types: [a100], until: 9s, patience: 16s, resync: 2s, relist: 5s, tolerance: 1s, pods_ready: 4s, age_max: 3s, preempt_wait: 1s, retries: 2, final: 5%, huge: 2%}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 machines:

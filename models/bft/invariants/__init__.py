@@ -14,6 +14,7 @@ from models.bft.invariants.standard import (
     NoDoubleSigning,
     NoForgedSigners,
     OneCertificate,
+    PartiesTerminate,
     QuorumCertificates,
     Unanimity,
 )
@@ -37,7 +38,7 @@ from models.bft.invariants.votes import (
 from models.bft.protocol.core.quorums import Quorums
 from models.bft.settings import BINARY, MULTIVALUED, VALID_PREFIX, Settings
 from sim import SECOND, Check, System
-from sim.agreement import Agreement, ExternalValidity, Group, Integrity, Termination, TotalOrder, Value
+from sim.agreement import Agreement, ExternalValidity, Group, Integrity, TotalOrder, Value
 
 CheckFactory = Callable[[Settings, Quorums], Check]
 TERMINATION_TIMEOUT = 2 * SECOND
@@ -118,7 +119,7 @@ _CHECK_TABLE: dict[str, tuple[tuple[str, ...] | None, CheckFactory]] = {
     "external-validity": (None, _external_validity),
     "integrity": (None, lambda settings, quorums: Integrity(volatile=settings.durable, f=quorums.f)),
     "validity": (BINARY, lambda _, quorums: Unanimity(f=quorums.f)),
-    "termination": (_TERMINATING, lambda _, quorums: Termination(within_ns=TERMINATION_TIMEOUT, f=quorums.f)),
+    "termination": (_TERMINATING, lambda _, quorums: PartiesTerminate(within_ns=TERMINATION_TIMEOUT, f=quorums.f)),
     "termination-in-rounds": (None, lambda _, quorums: RoundBudget(f=quorums.f)),
     "no-double-sign": (_SIGNING, lambda _, quorums: NoDoubleSigning(f=quorums.f)),
     "one-certificate": (_SIGNING, lambda _, quorums: OneCertificate(quorums)),

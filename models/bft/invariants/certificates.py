@@ -166,7 +166,9 @@ class CountedVotesJustified(HonestInvariant):
         for emitted, bit in self._soft_votes:
             bits = self._coin_bits.get((emitted.event.instance, emitted.event.round - 1), {})
             is_unseen = bits and bit not in bits.values()
-            if bits.get(emitted.node, bit) != bit or (is_unseen and not self.excused(coin_faults(record))):
+            if bits.get(emitted.node, bit) != bit or (
+                is_unseen and not self.excused(coin_faults(record).during(0, emitted.t_ns))
+            ):
                 self._report(emitted)
 
     def _report(self, emitted: Emitted[VoteCounted]) -> None:

@@ -15,7 +15,7 @@ from models.bft.events import (
     MessageSent,
     Vote,
 )
-from models.bft.invariants.base import HonestInvariant
+from models.bft.invariants.base import CountsStoppedParties, HonestInvariant
 from models.bft.protocol.core.quorums import Quorums
 from models.bft.protocol.messages.client import Batch, decode_batch
 from models.bft.protocol.services.replicated_log import BATCH_MAX
@@ -30,7 +30,7 @@ def _is_overdue(since: Emitted, record: RunRecord) -> bool:
     return since.node not in record.down and max(since.t_ns, record.settle_ns) + TIMEOUT <= record.end_ns
 
 
-class LinksDeliver(HonestInvariant):
+class LinksDeliver(CountsStoppedParties, HonestInvariant):
     """After the faults are healed, every message between honest, running parties must arrive.
 
     If parties journal their messages (`durable`), the receiver must still have the message after its last restart.
@@ -90,7 +90,7 @@ class _Log:
     last_step: Emitted | None = None
 
 
-class CommandsServed(HonestInvariant):
+class CommandsServed(CountsStoppedParties, HonestInvariant):
     """A party must propose each command until the log delivers it, and must deliver it only once.
 
     The party must then reply to the command, and to every retry of it. It must not deliver a command that the client

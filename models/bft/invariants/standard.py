@@ -5,7 +5,7 @@ Mixing in `HonestInvariant` makes a check report "not judged" if the run has no 
 
 from functools import cached_property
 
-from models.bft.invariants.base import HonestInvariant
+from models.bft.invariants.base import CountsStoppedParties, HonestInvariant
 from models.bft.protocol.core.quorums import Quorums
 from sim import Emitted
 from sim.agreement import (
@@ -16,12 +16,17 @@ from sim.agreement import (
     NoFork,
     SignsOnce,
     StrongValidity,
+    Termination,
     UnforgedCertificates,
 )
 
 
 class NoDoubleSigning(HonestInvariant, SignsOnce):
     """No honest party signs two values in one protocol step."""
+
+
+class PartiesTerminate(CountsStoppedParties, Termination):
+    """Every correct party decides in time."""
 
 
 class BindingRounds(HonestInvariant, Binding):

@@ -25,6 +25,21 @@ class KeepsTornTail(Journal):
 
 
 @MUTANTS.add(
+    "journal-rot-is-torn",
+    replaces="journal",
+    breaks="faithful-replay termination",
+    source="Ganesan and others, FAST 2017: crashes and corruption are entangled",
+    scenario="journal-rot",
+)
+class RotIsTorn(Journal):
+    """Takes any bad record for a torn tail, and so forgets all that follows it."""
+
+    @override
+    def is_corrupt(self, data: bytes, valid_bytes: int) -> bool:
+        return False
+
+
+@MUTANTS.add(
     "unbuffered-message-marked-seen", replaces="links", breaks="termination", source=DERIVED, scenario="full-buffers"
 )
 class MarksRefusedAsSeen(ReliableLinks):

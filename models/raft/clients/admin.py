@@ -13,7 +13,7 @@ from typing_extensions import override
 
 from models.raft.clients.session import Redirected
 from models.raft.events import ChangeAbandoned, ChangeConfirmed
-from models.raft.protocol.membership import TOO_FEW_VOTERS
+from models.raft.protocol.membership import HAS_ANOTHER_DISK, TOO_FEW_VOTERS
 from models.raft.protocol.messages import (
     ChangeMembers,
     Identify,
@@ -58,13 +58,14 @@ class _AdminRetries(RetryingClient):
     """Follows redirects. After a rejection by the leader itself, it retries at the same server."""
 
     retry_rejections = True
+    final_rejection = ""  # a reason that ends the current request
     rejection = ""  # the last reason that a leader gave for the current request
 
     @override
     def check_reply(self, reply: Message | None) -> None:
         if isinstance(reply, NotNow):
             self.rejection = reply.reason
-            if reply.reason == TOO_FEW_VOTERS:
+            if reply.reason in (TOO_FEW_VOTERS, self.final_rejection):
                 return  # waiting does not help
         if self.retry_rejections and isinstance(reply, NotLeader | NotNow):
             raise Redirected(reply.hint if isinstance(reply, NotLeader) else self.server)
@@ -106,6 +107,21 @@ class AdminClient:
         else:
             await self._add_server(server, deadline, promote=step.verb == "add")
 
+    async def readmit(self, server: str, generation: int, deadline: int) -> bool:
+        """Make a server a voter with the disk of this generation. Return whether a leader has confirmed that.
+
+        A member with an earlier disk is removed first. The call can be repeated from any point.
+        """
+        learn = ChangeMembers("learn", server, generation)
+        reply = await self._call_leader(learn, deadline, final_rejection=f"{server} {HAS_ANOTHER_DISK}")
+        if isinstance(reply, NotNow):
+            reply = await self._call_leader(ChangeMembers("remove", server), deadline)
+            if isinstance(reply, Members):
+                reply = await self._call_leader(learn, deadline)
+        if isinstance(reply, Members) and server not in reply.voters:
+            reply = await self._call_leader(ChangeMembers("promote", server), deadline)
+        return isinstance(reply, Members)
+
     def _pick(self, verb: str, members: Members) -> str | None:
         # "learn" adds a learner. "add" adds a learner and then promotes it to a voter.
         if verb in ("add", "learn"):
@@ -128,14 +144,14 @@ class AdminClient:
 
     async def _add_server(self, server: str, deadline: int, *, promote: bool) -> None:
         """Add a server as a learner. With `promote`, make it a voter once it has caught up."""
-        generation = await self._disk_generation(server, deadline)
+        generation = await self.disk_generation(server, deadline)
         if generation is None:
             return
         reply = await self._call_leader(ChangeMembers("learn", server, generation), deadline)
         if promote and isinstance(reply, Members):
             await self._call_leader(ChangeMembers("promote", server), deadline)
 
-    async def _disk_generation(self, server: str, deadline: int) -> int | None:
+    async def disk_generation(self, server: str, deadline: int) -> int | None:
         """Return how many times the server's disk was replaced, or None at the deadline."""
         client = RetryingClient(
             self._client, [server], self._settings.attempt_timeout, backoff=RETRY_DELAY, retry_refusals=True
@@ -149,11 +165,12 @@ class AdminClient:
         return request if isinstance(request, TransferLeadership) else replace(request, replaces=self._config_name)
 
     async def _call_leader(
-        self, request: _Request, deadline: int, *, retry_rejections: bool = True
+        self, request: _Request, deadline: int, *, retry_rejections: bool = True, final_rejection: str = ""
     ) -> OperatorReply | None:
         """Retry until a reply is final, and return that reply. Return None at the deadline."""
         began = self._client.monotonic()
         self._retries.retry_rejections, self._retries.rejection = retry_rejections, ""
+        self._retries.final_rejection = final_rejection
         try:
             while isinstance(reply := await self._retries.call(self._named(request), deadline=deadline), Outdated):
                 self._config_name = reply.index

@@ -58,9 +58,10 @@ class ClientSession:
     """
 
     def __init__(self, client: Actor, servers: Sequence[str], settings: Settings, retries: Stream) -> None:
+        self.client, self.servers = client, tuple(servers)
         self._retries = _SessionRetries(
             client,
-            tuple(servers),
+            self.servers,
             settings.attempt_timeout,
             backoff=lambda _: retries.between(*BACK_OFF),
             retry_refusals=lambda refusal: isinstance(refusal, Redirected),

@@ -143,14 +143,16 @@ class Liveness(LogInvariant, LivenessCheck):
     def _has_lost_majority_with_disks(self, record: RunRecord) -> bool:
         """A voter with a new disk counts for nothing, and only a majority of the others can add it again.
 
-        That holds for the committed configuration, and for an uncommitted one, which takes effect all the same.
+        That holds for the committed configuration, and for an uncommitted one, which takes effect all the same. Once a
+        leader has added the new disk, the wipe explains nothing: the leader must not promote a server that cannot vote.
+        Until the promotion, the group has one voter fewer to lose.
         """
         logs, commit = self._logs, max(self._commit_indices(record.end_ns).values(), default=0)
-        wiped = {server for server in record.servers if not logs.may_vote(server)}
+        wiped = {server for server in record.servers if self._is_ignored(server)}
         able = {*record.servers} - {*wiped, *record.down, *self._unreachable}
         configs = [logs.newest_config(self._furthest, self._initial_config, before=commit + 1)]
         configs += [config for server in able for index, config in logs.config_entries(server) if index > commit]
-        return any(not wiped.isdisjoint(voters) and not has_majority(able, voters) for voters, _ in configs)
+        return self._new_disks.exist and any(not has_majority(able, voters) for voters, _ in configs)
 
     def _is_ignored(self, server: str) -> bool:
         """A leader ignores a member with a new disk until it has added that disk. Then the member must catch up."""

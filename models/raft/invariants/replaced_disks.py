@@ -23,6 +23,11 @@ class NewDisks:
             if event.term >= self._newest.get(event.server, event).term:
                 self._newest[event.server] = event
 
+    @property
+    def exist(self) -> bool:
+        """Whether any server has lost a disk."""
+        return any(self._present.values())
+
     def has_rejoined(self, member: str) -> bool:
         """Return whether a member was last added with the disk that it has now, whether it knows that or not."""
         return member in self._newest and self._newest[member].generation == self._present[member]

@@ -299,3 +299,34 @@ class JointOneMajority(Membership):
     @override
     def halves_that_elect(self) -> tuple[tuple[str, ...], ...]:
         return (servers_in(self.voters),)
+
+
+@MUTANTS.add(
+    "promotes-unaware",
+    replaces="changes",
+    breaks="liveness",
+    source=EARLIER_VERSION,
+    scenario="mutants/promotes-unaware",
+)
+class PromotesUnaware(ConfigChanges):
+    """Promotes a server with a new disk before it has the entry that lets it vote."""
+
+    @override
+    def knows_its_disk_is_listed(self, server: str, match: int) -> bool:
+        return True
+
+
+@MUTANTS.add(
+    "joint-forgets-disks",
+    replaces="changes",
+    breaks="campaign-eligibility liveness",
+    source=_JOINT,
+    scenario="swarm-new-disks",
+)
+class JointForgetsDisks(ConfigChanges):
+    """Leaves a joint configuration without its list of replaced disks."""
+
+    @override
+    def after_joint(self) -> Configuration:
+        new = super().after_joint()
+        return Configuration(new.voters, new.learners)

@@ -136,6 +136,10 @@ class Membership:
         """Return False if the server's disk was replaced after it joined."""
         return generation <= dict(self.disk_generations).get(server, 0)
 
+    def generation_at(self, server: str, index: int) -> int | None:
+        """Return the generation that the configuration at `index` lists, or None if compaction has removed that."""
+        return dict(self.config_at(index).replaced).get(server, 0) if index >= self._base_config_name else None
+
     def majority(self) -> int:
         return len(self.voters) // 2 + 1
 
@@ -178,6 +182,7 @@ NO_CHANGE = "it is so already"
 TOO_FEW_VOTERS = "too few voters would be left"
 CHANGE_PENDING = "another change is not committed yet, or nothing of this term is"
 LAGS = "lags behind"
+HAS_ANOTHER_DISK = "is a member with another disk"
 STEP_DOWN_REMOVED = "it was removed from the group"
 
 
@@ -240,7 +245,7 @@ class ConfigChanges:
         if request.verb == "learn":  # add a learner
             if server in current.voters or server in current.learners:
                 same_disk = dict(current.disk_generations).get(server, 0) == request.generation
-                return NotNow(NO_CHANGE if same_disk else f"{server} is a member with another disk")
+                return NotNow(NO_CHANGE if same_disk else f"{server} {HAS_ANOTHER_DISK}")
             return Configuration(
                 current.voters,
                 with_server(current.learners, server),
@@ -292,12 +297,20 @@ class ConfigChanges:
         return self._commitment.has_committed_in_term()
 
     def is_caught_up(self, server: str) -> bool:
-        """Return whether a learner holds all entries that the leader had one election timeout ago."""
+        """Return whether a learner may vote, and holds all entries that the leader had one election timeout ago."""
         progress = self._node.replication.progress.get(server)
         if progress is None or not self._last_index_samples:
             return False
         _, earlier_last_index = self._last_index_samples[0]
-        return progress.match >= earlier_last_index
+        return progress.match >= earlier_last_index and self.knows_its_disk_is_listed(server, progress.match)
+
+    def knows_its_disk_is_listed(self, server: str, match: int) -> bool:
+        """A server with a new disk denies every vote until its own log has a configuration that lists the disk.
+
+        As a voter it would raise the quorum without helping to elect, so one more failure could stop the group.
+        """
+        generation = dict(self._membership.disk_generations).get(server, 0)
+        return not generation or self._membership.generation_at(server, match) == generation
 
     def sample_for_catch_up(self) -> None:
         """Sample the last log index for `is_caught_up`. Every heartbeat calls this."""
@@ -373,13 +386,18 @@ class ConfigChanges:
     def may_leave_joint(self) -> bool:
         return self.last_change_committed() and self.has_committed_in_term()
 
+    def after_joint(self) -> Configuration:
+        current = self._membership
+        return Configuration(halves(current.voters)[1], current.learners, current.disk_generations)
+
     def leave_joint(self) -> None:
         """Append the new configuration once the joint one is committed. Any leader does this, not only the first."""
-        node, current = self._node, self._membership
+        node = self._node
         if not (node.election.is_leader() and self.may_leave_joint()):
             return
-        new = Configuration(halves(current.voters)[1], current.learners, current.disk_generations)
-        entry = Entry(self._log.last + 1, node.hard_state.term, CONFIG, payload=encode_configuration(new))
+        entry = Entry(
+            self._log.last + 1, node.hard_state.term, CONFIG, payload=encode_configuration(self.after_joint())
+        )
         if self._operator is not None:
             node.proposals.add_waiter(entry, self._operator)
         self._operator = None

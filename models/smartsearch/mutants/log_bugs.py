@@ -13,7 +13,7 @@ from models.smartsearch.protocol.log.messages import (
     ProducerState,
     Record,
 )
-from models.smartsearch.protocol.log.partition_log import PartitionLog, Segments
+from models.smartsearch.protocol.log.partition_log import PartitionLog, Segment, Segments
 from models.smartsearch.protocol.log.producer_table import ProducerTable, Session
 from models.smartsearch.protocol.log.replica import Follower, InSyncReplicas, Replica
 
@@ -298,3 +298,24 @@ class TakesStaleFetch(InSyncReplicas):
     @override
     def is_stale_fetch(self, follower: Follower, broker_epoch: int) -> bool:
         return False
+
+
+class _RotIsTornSegments(Segments):
+    """Takes any bad record for a torn tail."""
+
+    @override
+    def is_corrupt(self, segment: Segment, data: bytes, position: int) -> bool:
+        return False
+
+
+@MUTANTS.add(
+    "rot-is-torn",
+    replaces="log",
+    breaks="acked-kept",
+    source="Ganesan and others, FAST 2017: crashes and corruption are entangled",
+    scenario="log-rot",
+)
+class RotIsTorn(PartitionLog):
+    """Drops the records after a bad one, and still reports an intact log."""
+
+    segments_class = _RotIsTornSegments

@@ -1,6 +1,6 @@
 """The base class of the GPU job orchestrator's checks. They share one cluster state, rebuilt from events."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import wraps
 from typing import Any, TypeVar
 
@@ -25,12 +25,15 @@ class ClusterCheck(Invariant):
         if not self.cluster.jobs_by_uid:
             self.not_judged("no job was created")
 
-    def fault_free_ns(self, record: RunRecord, begin: int, end: int) -> int:
-        """Return the ns from `begin` to `end`, minus the duration of each fault and of the recovery from it."""
+    def fault_free_ns(self, record: RunRecord, begin: int, end: int, bystanders: Collection[str] = ()) -> int:
+        """Return the ns from `begin` to `end`, minus the duration of each fault and of the recovery from it.
+
+        The faults of the servers in `bystanders` do not count.
+        """
         settings = self.settings
         # The time to declare a silent node lost, to wait out two leader leases, and to resync.
         recovery = settings.lost + settings.tolerance + 2 * settings.leader + settings.resync
-        faults = record.disturbances.among(record.servers).until_healed()
+        faults = record.disturbances.among(set(record.servers).difference(bystanders)).until_healed()
         return end - begin - faults.with_recovery(recovery, tolerated_ns=self.tolerated_ns).delay_ns(begin, end)
 
     @property
@@ -47,9 +50,13 @@ class ClusterCheck(Invariant):
                 since_ns = min(since_ns, item.since_ns)
         return since_ns
 
-    def took_too_long(self, record: RunRecord, begin: int, end: int, limit_ns: int) -> bool:
+    def took_too_long(
+        self, record: RunRecord, begin: int, end: int, limit_ns: int, bystanders: Collection[str] = ()
+    ) -> bool:
         """Return whether the interval exceeds the limit by more than the faults explain."""
-        return end - begin > limit_ns and not self.excused(self.fault_free_ns(record, begin, end) <= limit_ns)
+        return end - begin > limit_ns and not self.excused(
+            self.fault_free_ns(record, begin, end, bystanders) <= limit_ns
+        )
 
 
 C = TypeVar("C", bound=ClusterCheck)

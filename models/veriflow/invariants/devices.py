@@ -8,10 +8,11 @@ from dataclasses import dataclass
 from models.veriflow import events as e
 from models.veriflow.invariants.base import ClusterCheck, sees_deduplicated
 from models.veriflow.invariants.cluster_state import RUNTIME_EVENTS, STORE_EVENTS, AttemptId, ClusterState
+from models.veriflow.protocol.layout import layout_of
 from models.veriflow.protocol.ledger import Row
 from models.veriflow.settings import Settings
 from sim import SECOND, Emitted, RunRecord, format_ns
-from sim.invariants import sees
+from sim.invariants import node_and_time, sees
 
 
 class ExclusiveGpuUse(ClusterCheck):
@@ -92,8 +93,19 @@ class _PartialRun:
     ended: bool
 
 
+@dataclass(frozen=True)
+class _MemberRun:
+    """The last event of a member's process, and the work that it had completed by then, in ns."""
+
+    last: Emitted[e.ProcessStarted | e.ProcessStopped]
+    step: int
+
+
 class GangWhole(ClusterCheck):
-    """A gang gets all its GPUs at once. All its members run, except while it starts or a failure is being detected."""
+    """A gang gets all its GPUs at once. All its members run, except while it starts or a failure is being detected.
+
+    A job's result comes from an attempt in which every member did all its work. No fault excuses another result.
+    """
 
     name = "gang-whole"
     claim = "every gang was bound and ran with all its members"
@@ -103,6 +115,15 @@ class GangWhole(ClusterCheck):
         self._partial_runs: dict[AttemptId, _PartialRun] = {}
         self._gangs_with_exit: dict[AttemptId, None] = {}
         self._long_partial_runs: list[tuple[_PartialRun, int]] = []
+        self._nodes_by_gang: dict[AttemptId, tuple[str, ...]] = {}  # the node of each member
+        self._members: dict[tuple[int, int, int], _MemberRun] = {}  # by job, attempt and member
+        self._results: dict[AttemptId, tuple[Emitted, int]] = {}  # with the job's work, in ns
+        self._epoch_records: dict[str, int] = {}  # by node: the trace record at which its last epoch began
+
+    @sees(e.ResultTaken)
+    def result_taken(self, emitted: Emitted[e.ResultTaken]) -> None:
+        if job := self.cluster.jobs_by_uid.get(emitted.event.job):
+            self._results.setdefault((job.uid, emitted.event.attempt), (emitted, job.spec.work))
 
     @sees_deduplicated(e.Bound)
     def bound(self, emitted: Emitted[e.Bound]) -> None:
@@ -115,6 +136,7 @@ class GangWhole(ClusterCheck):
     @sees_deduplicated(e.ProcessStarted, e.ProcessStopped)
     def process_changed(self, emitted: Emitted[e.ProcessStarted | e.ProcessStopped]) -> None:
         gang = emitted.event.job, emitted.event.attempt
+        self._track_member(emitted)
         if isinstance(emitted.event, e.ProcessStopped):
             self._gangs_with_exit[gang] = None
         elif (attempt := self.cluster.attempts.get(gang)) and any(
@@ -123,15 +145,28 @@ class GangWhole(ClusterCheck):
             self.fail(emitted, "started-early", f"{attempt.name} started before its members on other nodes were ready")
         self._track_partial_run(gang, emitted)
 
+    def _track_member(self, emitted: Emitted[e.ProcessStarted | e.ProcessStopped]) -> None:
+        event = emitted.event
+        key = event.job, event.attempt, event.member
+        if isinstance(event, e.ProcessStarted):
+            self._members[key] = _MemberRun(emitted, event.step)
+        elif member := self._members.get(key):
+            self._members[key] = _MemberRun(emitted, member.step + event.worked)
+
     @sees_deduplicated(e.EpochBegan)
     def epoch_began(self, emitted: Emitted[e.EpochBegan]) -> None:
+        self._epoch_records[emitted.event.node] = emitted.record
         for gang in list(self._partial_runs):
             self._gangs_with_exit[gang] = None
             self._track_partial_run(gang, emitted)
 
     @sees_deduplicated(e.AttemptState)
     def attempt_written(self, emitted: Emitted[e.AttemptState]) -> None:
-        self._track_partial_run((emitted.event.attempt.job_uid, emitted.event.attempt.number), emitted)
+        attempt = emitted.event.attempt
+        self._nodes_by_gang.setdefault(
+            (attempt.job_uid, attempt.number), tuple(member.node for member in attempt.members)
+        )
+        self._track_partial_run((attempt.job_uid, attempt.number), emitted)
 
     def _track_partial_run(self, gang: AttemptId, emitted: Emitted) -> None:
         attempt = self.cluster.attempts.get(gang)
@@ -165,14 +200,34 @@ class GangWhole(ClusterCheck):
 
     def at_end(self, record: RunRecord) -> None:
         super().at_end(record)
+        self._check_results(record)
+        layout = layout_of(record.servers, self.settings)
         for period, until in [
             *self._long_partial_runs,
             *((period, record.end_ns) for period in self._partial_runs.values()),
         ]:
-            if self.took_too_long(record, period.start.t_ns, until, self._partial_run_ns_max(period.ended)):
-                duration = self.fault_free_ns(record, period.start.t_ns, until)
+            other_nodes = [agent for agent in layout.agents if agent not in self._nodes_by_gang[period.gang]]
+            bystanders = (*other_nodes, *map(layout.runtime_of, other_nodes))
+            if self.took_too_long(record, period.start.t_ns, until, self._partial_run_ns_max(period.ended), bystanders):
+                duration = self.fault_free_ns(record, period.start.t_ns, until, bystanders)
                 detail = f"attempt {period.gang} ran only {period.running} of its members for {format_ns(duration)}"
                 self.report_violation(until, detail, period.start, variant="partly-running")
+
+    def _check_results(self, record: RunRecord) -> None:
+        advice = "" if self.settings.collectives else "; set the parameter collectives to true, or use version 3"
+        for gang, (result, work_ns) in self._results.items():
+            for index, node in enumerate(self._nodes_by_gang.get(gang, ())):
+                member = self._members.get((*gang, index))
+                if index and (member is None or (member.step < work_ns and self._has_ended(member, record))):
+                    detail = f"attempt {gang[1]} of job {gang[0]} stored the result ({node_and_time(result)}), "
+                    detail += f"but its member {index} on {node} never finished its work{advice}"
+                    self.report_violation(result, detail, member.last if member else None, variant="partial-result")
+
+    def _has_ended(self, member: _MemberRun, record: RunRecord) -> bool:
+        """Return whether the member's process has exited, or has died with its runtime."""
+        last = member.last
+        has_died = last.node in record.down or self._epoch_records.get(last.event.node, 0) > last.record
+        return has_died or isinstance(last.event, e.ProcessStopped)
 
 
 class SuitableDevices(ClusterCheck):

@@ -335,3 +335,12 @@ class BindsOldEpoch(Binding):
     @override
     def _member_refusal(self, job: Job, member: Member) -> str:
         return super()._member_refusal(job, replace(member, epoch=self._tables.nodes[member.node].epoch))
+
+
+@MUTANTS.add("half-gang-finishes", replaces="workload", breaks="gang-whole", source=COMMON, scenario="member-lost")
+class HalfGangFinishes(Workload):
+    """Stores the result when the first member is done, whatever has become of the others."""
+
+    @override
+    async def wait_for_gang(self, running: ProcessState) -> None:
+        pass

@@ -207,6 +207,27 @@ class StartProcess(Request[ProcessTable]):
     spec: JobSpec
 
 
+class StartGangMember(StartProcess):
+    """Starts a member that works with the others. `runtimes` names the runtime of each member, in order."""
+
+    runtimes: tuple[str, ...]
+
+
+class MemberProgress(Message):
+    """The work that a member has completed, in ns, and whether it has exited with success."""
+
+    step: int
+    is_done: bool
+
+
+class AskProgress(Request[MemberProgress]):
+    """The first member of a gang asks another member how far it is, before it saves a checkpoint or the result."""
+
+    job: int
+    attempt: int
+    member: int
+
+
 class StopProcesses(Request[ProcessTable]):
     """Stops an attempt's processes, or every process if `job` is 0. Each gets `grace` ns for a last checkpoint."""
 

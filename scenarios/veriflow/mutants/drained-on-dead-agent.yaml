@@ -8,7 +8,7 @@ seed: 1
 duration: 58s
 settle: 43s
 systems:
-  cluster: {model: veriflow, nodes: 16, parameters: {until: 14s, patience: 38s}}
+  cluster: {model: veriflow, nodes: 16, parameters: {collectives: true, until: 14s, patience: 38s}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
 workload:

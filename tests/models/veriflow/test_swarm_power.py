@@ -71,7 +71,7 @@ def test_a_swarm_finds_the_broken_step(
 ) -> None:
     correct = getattr(owner, method)
     monkeypatch.setattr(owner, method, lambda *args, **options: bug(correct, *args, **options))
-    loaded = load(SCENARIOS / f"{swarm}-swarm.yaml")
+    loaded = load(SCENARIOS / f"{swarm}-swarm.yaml", ("systems.cluster.parameters.collectives=false",))
     verdicts = (verdict for seed in range(1, 21) for verdict in run(loaded, seed).failed)
     assert any(f"{verdict.check}/{verdict.variant}" == failure for verdict in verdicts)
 

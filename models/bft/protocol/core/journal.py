@@ -10,10 +10,11 @@ from struct import Struct
 
 import msgspec
 
+from models.bft.events import JournalCorrupt
 from models.bft.protocol.messages import Envelope, Input
 from models.bft.protocol.messages.client import Submit
 from models.bft.settings import Settings
-from sim import Actor, Message
+from sim import Actor, DiskError, Message
 
 FILE = "journal"
 _HEADER = Struct("<II")  # length, crc
@@ -50,7 +51,11 @@ class Journal:
             disk.fsync_dir()
 
     def entries(self) -> list[Entry]:
-        """Read all entries. Truncate a torn last record: it was never synced, so the party never acted on it."""
+        """Read all entries. Truncate a torn last record: it was never synced, so the party never acted on it.
+
+        Raise DiskError if a whole record follows a bad one. The bad record was then synced, and a party that has
+        forgotten it could contradict its own signatures. A damaged last record cannot be told from a torn one.
+        """
         disk = self._party.disk
         if not self._enabled or not disk.exists(FILE):
             return []
@@ -58,9 +63,16 @@ class Journal:
         records = list(_records(data))
         valid_bytes = sum(_HEADER.size + len(record) for record in records)
         if valid_bytes < len(data):
+            if self.is_corrupt(data, valid_bytes):
+                self._party.emit(JournalCorrupt(valid_bytes), at_once=True)
+                raise DiskError(self._party.name, f"the journal has a bad record at byte {valid_bytes}")
             self.cut_torn_tail(valid_bytes)
         self.sync_before_replay()
         return [_decode(record) for record in records]
+
+    def is_corrupt(self, data: bytes, valid_bytes: int) -> bool:
+        """Each append is synced before the next one begins, so a crash tears only the last record."""
+        return any(next(_records(data, offset), None) for offset in range(valid_bytes + 1, len(data)))
 
     def sync_before_replay(self) -> None:
         """Make the journal durable. A killed process may have left records in the page cache only."""
@@ -72,8 +84,7 @@ class Journal:
         self._party.disk.truncate(FILE, valid_bytes)
 
 
-def _records(data: bytes) -> Iterator[bytes]:
-    offset = 0
+def _records(data: bytes, offset: int = 0) -> Iterator[bytes]:
     while offset + _HEADER.size <= len(data):
         length, crc = _HEADER.unpack_from(data, offset)
         record = data[offset + _HEADER.size : offset + _HEADER.size + length]

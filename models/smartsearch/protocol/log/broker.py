@@ -18,7 +18,7 @@ from models.smartsearch.events import (
     Recovered,
 )
 from models.smartsearch.protocol.log import messages as m
-from models.smartsearch.protocol.log.partition_log import record_digest
+from models.smartsearch.protocol.log.partition_log import LOSS_MARKER, record_digest
 from models.smartsearch.protocol.log.replica import InSyncReplicas, Replica
 from models.smartsearch.protocol.log.retries import ConditionalRetryClient
 from models.smartsearch.protocol.server import Server
@@ -82,6 +82,9 @@ class Broker(Server):
         # marker were saved earlier, a second restart could hide that loss from the controller.
         if self.disk.load(DiskMarker) is None:
             self.disk.save(DiskMarker(self.name))
+        if self.disk.exists(LOSS_MARKER):
+            self.disk.unlink(LOSS_MARKER)
+            self.disk.fsync_dir()
         self.parts.replica_fetcher(self).start()
         self._maintenance_timer.reset(settings.replica_lag // 2)
         self._checkpoint_timer.reset(settings.broker_session)
@@ -106,9 +109,10 @@ class Broker(Server):
         """Return whether all acknowledged records are certain to have survived the restart.
 
         A broker never shuts down cleanly. Its records are therefore safe only if it syncs every append and still has
-        the same disk.
+        the same disk, without corruption.
         """
-        return self.disk.load(DiskMarker) is not None and self.settings.flush == "each"
+        has_same_disk = self.disk.load(DiskMarker) is not None
+        return has_same_disk and self.settings.flush == "each" and not self.disk.exists(LOSS_MARKER)
 
     async def _heartbeat(self) -> None:
         """Send one heartbeat. Raise Refused if the controller rejects the broker epoch."""

@@ -17,8 +17,12 @@ from models.smartsearch.protocol.log.producer_table import ProducerTable
 # Each file is named after its first offset. Each record has a header with its length and CRC.
 #
 # Recovery reads the segments in order and discards everything from the first torn or out-of-sequence record. With
-# `flush`, a record is synced before it is acknowledged, so recovery never discards an acknowledged record.
+# `flush`, a record is synced before it is acknowledged, so recovery discards an acknowledged record only if the disk
+# has damaged the log. The broker then tells the controller that it has lost records.
 
+
+LOSS_MARKER = "lost-records"
+"""An empty file. It exists from the discovery of a corrupt log until the controller knows of the loss."""
 
 _FRAME = Struct("<II")
 _encode = msgspec.msgpack.Encoder().encode
@@ -118,9 +122,21 @@ class Segments:
             segment.last_append_at = record.time
             on_record(record)
         if position < len(data):
+            if self._flush and self.is_corrupt(segment, data, position):
+                # The truncation removes the evidence, and a second restart must not hide the loss.
+                self._disk.append(LOSS_MARKER, b"")
+                self._disk.fsync_dir()
             self._disk.truncate(segment.name, position)
             self._disk.fsync(segment.name)
         return position == len(data)
+
+    def is_corrupt(self, segment: Segment, data: bytes, position: int) -> bool:
+        """Return whether a segment or a whole record follows the bad record at `position`.
+
+        If every append is synced, a crash tears only the last record. Any other bad record may have been acknowledged.
+        """
+        is_last_segment = segment.name == self._disk.names(self._prefix)[-1]
+        return not is_last_segment or any(_body_at(data, later) for later in range(position + 1, len(data)))
 
     def append(self, record: Record) -> None:
         new = not self._segments or len(self._segments[-1].record_ends) >= self._records_per_segment
@@ -179,17 +195,23 @@ class Segments:
         self._disk.fsync_dir()
 
 
-def _record_at(data: bytes, position: int, offset: int) -> tuple[Record, int] | None:
-    """Decode the frame at `position`. Return the record and the frame's end, or None if it is invalid."""
+def _body_at(data: bytes, position: int) -> bytes | None:
+    """Return the content of the frame at `position`, or None if its length or checksum is wrong."""
     start = position + _FRAME.size
     if start > len(data):
         return None
     size, checksum = _FRAME.unpack_from(data, position)
     body = data[start : start + size]
-    if not size or len(body) != size or crc32(body) != checksum:
+    return body if size and len(body) == size and crc32(body) == checksum else None
+
+
+def _record_at(data: bytes, position: int, offset: int) -> tuple[Record, int] | None:
+    """Decode the frame at `position`. Return the record and the frame's end, or None if it is invalid."""
+    body = _body_at(data, position)
+    if body is None:
         return None
     record = _decode(body)
-    return (record, start + size) if record.offset == offset else None
+    return (record, position + _FRAME.size + len(body)) if record.offset == offset else None
 
 
 # Snapshots of producer state, which keep deduplication working after retention deletes records (Kafka's KIP-360).

@@ -252,6 +252,9 @@ class Agent(ControlLoop):
             step=attempt.step,
             spec=attempt.spec,
         )
+        if self.settings.collectives and len(attempt.members) > 1:
+            runtimes = tuple(self._layout.runtime_of(peer.node) for peer in attempt.members)
+            request = m.StartGangMember(**msgspec.structs.asdict(request), runtimes=runtimes)
         await self.start(request)
 
     async def start(self, order: m.StartProcess) -> None:

@@ -5,6 +5,7 @@ gone. During a partition, a process might outlive its attempt (one run of a job)
 (fences) the process's writes.
 """
 
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -34,6 +35,7 @@ Key = tuple[int, int, int]
 
 OTHER_EPOCH, BUSY, ATTEMPT_ENDED = "another epoch", "busy", "over"
 """Reasons for refusing to start a process."""
+BARRIER_POLL = 20 * MS
 
 
 class Epoch(Message):
@@ -62,6 +64,7 @@ class ProcessState:
     started_at: int
     saved: int
     code: int | None = None  # the exit code; None while it runs
+    runtimes: tuple[str, ...] = ()  # of all members, if the gang saves only their common progress
 
     @property
     def attempt_id(self) -> tuple[int, int]:
@@ -110,6 +113,7 @@ class Runtime(Actor):
     def on_start(self) -> None:
         self._workload = self._parts.workload(self)
         self.processes: dict[Key, ProcessState] = {}
+        self._exited: dict[Key, m.MemberProgress] = {}  # of gang members, which the first member may still ask for
         self._table_serial = 0  # lets the agent tell which of two process tables is newer
         self._closed_attempts = self._parts.closed_attempts(self)
         failed = self.disk.load(FailedDevices)
@@ -153,9 +157,14 @@ class Runtime(Actor):
         running = ProcessState(
             key, request.devices, request.spec, request.step, started_at=self.monotonic(), saved=request.step
         )
+        running.runtimes = request.runtimes if isinstance(request, m.StartGangMember) else ()
         self.processes[key] = running
         self.begin(running)
         return self.table()
+
+    @on(m.StartGangMember)
+    def start_gang_member(self, caller: Caller, request: m.StartGangMember) -> m.ProcessTable | None:
+        return self.start(caller, request)
 
     def _refusal(self, request: m.StartProcess) -> str:
         if request.epoch != self.epoch:
@@ -181,6 +190,8 @@ class Runtime(Actor):
         if running.code is not None or running is not self.processes.get(running.key):
             return
         running.code = code
+        if running.runtimes:
+            self._exited[running.key] = m.MemberProgress(self.progress(running), is_done=code == m.OK_CODE)
         done = self.progress(running) - running.step
         event = ProcessStopped(self.agent, self.epoch, running.devices, *running.key, code, done)
         self.emit(event, at_once=True)
@@ -253,11 +264,35 @@ class Runtime(Actor):
                 self.end(process, m.DEVICE_CODE)
         self._notify_agent()
 
+    # The progress of a gang
+
+    @on(m.AskProgress)
+    def ask_progress(self, _: Caller, request: m.AskProgress) -> m.MemberProgress:
+        return self._progress_of((request.job, request.attempt, request.member))
+
+    def _progress_of(self, key: Key) -> m.MemberProgress:
+        process = self.processes.get(key)
+        if process is not None and process.code is None:
+            return m.MemberProgress(self.progress(process), is_done=False)
+        return self._exited.get(key, m.MemberProgress(step=0, is_done=False))
+
+    async def progress_of_others(self, running: ProcessState, timeout: int) -> list[m.MemberProgress]:
+        """Ask the other members of the gang in turn. Raise Timeout if one does not reply."""
+        replies = []
+        for member, runtime in enumerate(running.runtimes[1:], 1):
+            key = (*running.attempt_id, member)
+            is_local = runtime == self.name
+            replies.append(
+                self._progress_of(key) if is_local else await self.call(runtime, m.AskProgress(*key), timeout=timeout)
+            )
+        return replies
+
     # Checkpoints
 
     async def put_checkpoint(self, running: ProcessState, timeout: int) -> None:
-        """Save the progress. Raise Refused if the attempt is fenced."""
-        step = self.progress(running)
+        """Save the progress of the slowest member. Raise Refused if the attempt is fenced."""
+        others = await self.progress_of_others(running, timeout)
+        step = min([self.progress(running), *(other.step for other in others)])
         job, attempt, _ = running.key
         if step > running.saved:
             await self.call(self._layout.checkpoints, m.PutCheckpoint(job, attempt, step), timeout=timeout)
@@ -313,11 +348,23 @@ class Workload:
     async def _finish(self, running: ProcessState) -> None:
         try:
             if running.is_first_member:
+                await self.wait_for_gang(running)
                 await self.runtime.put_result(running)
         except Refused:
             self.runtime.end(running, m.FENCED_CODE)
         else:
             self.runtime.end(running, m.OK_CODE)
+
+    async def wait_for_gang(self, running: ProcessState) -> None:
+        """Wait until all other members are done. Raise Refused if this process is stopped first."""
+        runtime = self.runtime
+        while running.code is None:
+            with suppress(Timeout):
+                others = await runtime.progress_of_others(running, runtime.settings.call_timeout)
+                if running.code is None and all(other.is_done for other in others):
+                    return
+            await runtime.sleep(BARRIER_POLL)
+        raise Refused(ATTEMPT_ENDED)
 
     def after_end(self, running: ProcessState) -> None:
         """Do nothing, because only the job controller retries. Mutation tests override this."""
