@@ -19,6 +19,7 @@ from models.stack.protocol.ports.interfaces import CallContext, CallScope, JobDe
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows import questions, rollouts
 from models.stack.protocol.workflows.leader_client import LeaderClient, WorkflowClient
+from models.stack.settings import OrganisationSettings
 from sim import MS, Actor, Message, Refused, Request, Script, Step, Timeout
 from sim.invariants import tag_of
 from sim.retries import RetryingClient
@@ -65,6 +66,10 @@ class StackClient(SearchClient):
         self._job_length_random = self.random.child("works")
         self._budget = self._wiring.parts.budget(self)
         self._budgeted_api = BudgetedClient(self, self._layout.api, self._settings.request_timeout, self._budget)
+        settings = self._wiring.settings
+        if isinstance(settings, OrganisationSettings) and settings.read_ledger:
+            anchors = [organisation.anchor for organisation in self._wiring.deployment.organisations]
+            self.spawn(self._wiring.parts.ledger_reader(self, anchors).follow_ledger(settings.read_ledger))
         super().on_start()
 
     @override

@@ -103,6 +103,28 @@ class GpuMemoryFreed(Event, tag="PoolFreed"):
     """The emitting engine or serverless worker no longer holds GPU memory."""
 
 
+class StoreCalled(Event):
+    """A layer sent an encoded command or query to the Raft group of `server`."""
+
+    traced: ClassVar[bool] = False
+
+    server: str
+    request: bytes
+    is_query: bool
+
+
+class StoreReplied(Event):
+    """A call ended with this encoded reply, or with None if it had no effect. A call that times out has no such event.
+
+    `call` is the very object that began the call, because a retry is an equal one.
+    """
+
+    traced: ClassVar[bool] = False
+
+    call: StoreCalled
+    reply: bytes | None
+
+
 class VolumeCommitted(Event):
     """A Raft leader applied a batch of writes to a volume, the files that a service keeps in the object store."""
 
@@ -141,6 +163,13 @@ class LedgerEntry(Event):
     organisation: str
     n: int
     root: str
+
+
+class LedgerRead(Event):
+    """A client accepted these entries of the ledger, from position `start` on. The first entry has position 0."""
+
+    start: int
+    entries: tuple[tuple[int, str, int, str], ...]  # the fields of `LedgerEntry`
 
 
 class Batched(Event):

@@ -35,4 +35,4 @@ class Impostor(Behaviour):
 
 
 BEHAVIOURS: Mapping[str, type[Behaviour]] = {Impostor.verb: Impostor}
-"""A scenario selects one with `byzantine: {nodes: n23, own: {name: stack/impostor}}`."""
+"""A scenario selects one with `byzantine: {nodes: "role:org-1/anchor", own: {name: stack/impostor}}`."""

@@ -22,9 +22,10 @@ from models.stack.protocol.deployment import deploy, expert_layer_size, servers_
 from models.stack.protocol.gpus.engine import GpuEngine
 from models.stack.protocol.organisations.anchor import Anchor
 from models.stack.protocol.organisations.messages import Organisations
-from models.stack.protocol.organisations.replica import replica_class
+from models.stack.protocol.organisations.replica import OrgReplica, replica_class
 from models.stack.protocol.parts import StackParts
 from models.stack.protocol.ports.stand_in_inference import StandInEngine
+from models.stack.protocol.roles import fixed_roles
 from models.stack.protocol.store.caretaker import StoreMaintenance
 from models.stack.protocol.store.group_replica import GroupReplica, StoreFactory
 from models.stack.protocol.store.hosted_store import HostedStore
@@ -125,7 +126,7 @@ REPLICATED_STORE = with_layer_aliases(REPLICATED_STORE, [("", raft.MODEL), ("", 
 
 # Defines the AI stack, a model that is composed of other models (its layers), and builds its nodes.
 #
-# Example: `systems: {stack: {model: stack, nodes: 29, parameters: {size: small}}}`.
+# Example: `systems: {stack: {model: stack, parameters: {size: small}}}`.
 #
 # The layers are VeriStore (object store), AgentFlow (workflow engine), SmartSearch (document search), Veriflow (GPU
 # orchestrator), `llm_cache` (LLM serving), `rfid_moe` (mixture of experts) and Tyche (serverless functions, called
@@ -152,6 +153,9 @@ class StackBuilder:
         self._parts = wiring.parts
         self._deployment = wiring.deployment
         self._layers = system.shared(Layers).systems
+        self._store = wiring.settings.store
+        if wiring.settings.operator:  # it removes a wiped voter even from a group of the minimum size
+            self._store = self._store.model_copy(update={"removable": system.servers})
 
     def assemble(self) -> None:
         self._build_raft_groups()
@@ -180,25 +184,26 @@ class StackBuilder:
 
     def _build_raft_groups(self) -> None:
         """Build the Raft groups for objects and for workflow metadata. A small stack uses one group for both."""
-        deployment, store = self._deployment, self._settings.store
+        deployment, store = self._deployment, self._store
         self._layers["veristore"] = System("veristore", deployment.object_group, store)
         self._layers["metadata"] = System("metadata", deployment.metadata_group, store)
         for names in dict.fromkeys((deployment.object_group, deployment.metadata_group)):
             store_factory = self._workflow_store_factory() if names == deployment.metadata_group else None
             for name in names:
                 self._system.server(name, partial(self._parts.replica, store, names, self._parts.store, store_factory))
-        self._system.server(deployment.caretaker, partial(StoreMaintenance, deployment.object_group, store))
+        operated = tuple(deployment.raft_groups.values()) if self._settings.operator else ()
+        self._system.server(deployment.caretaker, partial(StoreMaintenance, deployment.object_group, store, operated))
 
     def _build_organisations(self) -> None:
         """Give each organisation a Raft group and an anchor. The anchor is its party in the Byzantine agreement."""
-        orgs, store = self._deployment.organisations, self._settings.store
+        orgs, store = self._deployment.organisations, self._store
         self._system.shared(Organisations).all = orgs
         for org in orgs:
             self._layers[org.name] = System(org.name, org.servers, store)
             self._system.shared(Layers).callers[org.name] = (org.anchor,)
             for name in org.servers:
                 self._system.server(name, partial(replica_class(org), store, org.servers, StoreParts(), new_store=None))
-            anchor = partial(Anchor, AGREEMENT, org, orgs, store, self._parts.ledger, self._parts.agreement)
+            anchor = partial(self._parts.anchor, AGREEMENT, org, orgs, store, self._parts.ledger, self._parts.agreement)
             self._system.server(org.anchor, anchor)
         if orgs:
             self._layers["agreement"] = System("agreement", tuple(org.anchor for org in orgs), AGREEMENT)
@@ -315,7 +320,7 @@ def validate(settings: StackSettings, servers: int) -> Iterable[tuple[str, str]]
     """Yield (parameter, message) for each conflict in the settings."""
     needed = servers_needed(settings)
     if servers != needed:
-        yield "nodes", f"size {settings.size} has {needed} servers, found {servers}"
+        yield "nodes", f"size {settings.size} has {needed} servers, found {servers}; omit `nodes`"
     if settings.rollouts and settings.inference == "stand_in":
         yield "rollouts", "stand-in engines have one version; expected inference: cache"
     if settings.experts:
@@ -365,6 +370,16 @@ def _leaders(actors: Mapping[str, Actor], *, of_metadata_group: bool) -> Iterabl
     )
 
 
+def _organisation_leader(organisation: str) -> Callable[[Mapping[str, Actor]], Iterable[str]]:
+    return lambda actors: raft.leaders(
+        {
+            name: actor
+            for name, actor in actors.items()
+            if isinstance(actor, OrgReplica) and actor.organisation == organisation
+        }
+    )
+
+
 ORGANISATION_NAMES = tuple(f"org-{n}" for n in range(1, 5))
 
 LAYER_MODELS = (
@@ -409,6 +424,8 @@ STACK = Model(
     verbs=VERBS,
     admin_verbs=CORPUS_VERBS,
     validate=validate,
+    servers_needed=servers_needed,
+    fixed_roles=fixed_roles,
     checks={**CHECKS_OF_LAYERS, **CHECKS},
     landmarks=LANDMARKS,
     roles=_roles(),
@@ -426,6 +443,7 @@ ORGANISATIONS = replace(
     about="The full stack plus four organisations that agree on a shared ledger with Prioritized-MVBA",
     parameters=OrganisationSettings,
     checks={**_WITH_ORGANISATIONS, **layer_checks("agreement", bft.CHECKS), **CHECKS, **LEDGER_CHECKS},
+    roles={**{f"{name}/leader": _organisation_leader(name) for name in ORGANISATION_NAMES}, **STACK.roles},
     mutants=LEDGER_MUTANTS,
 )
 ORGANISATIONS = with_layer_aliases(ORGANISATIONS, LAYER_MODELS)

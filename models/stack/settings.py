@@ -10,7 +10,7 @@ from models.stack.protocol import sizes
 from models.stack.protocol.sizes import Counts, Positive, SizeName
 from models.stack.protocol.store.settings import StoreSettings
 from sim import MS, SECOND, Duration, DurationRange, Parameters
-from sim.parameters import Size
+from sim.parameters import VERSIONED, Size
 
 _range = TypeAdapter(DurationRange).validate_python
 ENGINE_TIME, TRAIN_TIME = _range("60ms..240ms"), _range("500ms..2s")
@@ -110,6 +110,8 @@ class StackSettings(Parameters):
     """How long a workflow worker reuses the documents that it found for a question."""
     questions: Annotated[int, pydantic.Field(strict=True, ge=0, le=smartsearch.WORDS)] = 0
     """The number of different questions that clients ask. With 0, each one is a random query."""
+    operator: Annotated[bool, VERSIONED] = False
+    """Add a replica that has lost its disk to its Raft group again. It is true by default from version 3 on."""
     patience: Duration = 18 * SECOND
     """Goodput must recover within this time after all faults have healed."""
 
@@ -132,6 +134,9 @@ class StackSettings(Parameters):
 
 class OrganisationSettings(StackSettings):
     """Parameters of `model: models.stack:ORGANISATIONS`: those of the stack, with four organisations beside it."""
+
+    read_ledger: Annotated[Duration, VERSIONED] = 0
+    """How often each client reads the shared ledger; 0 means never. It is 1 s by default from version 3 on."""
 
     @property
     def organisations(self) -> int:

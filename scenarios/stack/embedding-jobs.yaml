@@ -9,7 +9,7 @@ seed: 1
 duration: 40s
 settle: 22s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, patience: 10s, flow: {patience: 14s}, embed: jobs}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, patience: 10s, flow: {patience: 14s}, embed: jobs}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

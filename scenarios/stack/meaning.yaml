@@ -9,7 +9,7 @@ seed: 1
 duration: 16s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, search: {embedding: minilm}}}
+  stack: {model: stack, parameters: {size: small, search: {embedding: minilm}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

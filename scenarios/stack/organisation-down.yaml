@@ -8,7 +8,7 @@ seed: 1
 duration: 24s
 settle: 19s
 systems:
-  stack: {model: "models.stack:ORGANISATIONS", nodes: 35, parameters: {size: small, inference: stand_in, gpus: stand_in, patience: 8s, flow: {patience: 12s}, store: {heartbeat: 150ms, election_timeout: 500ms..1s}}}
+  stack: {model: "models.stack:ORGANISATIONS", parameters: {size: small, inference: stand_in, gpus: stand_in, patience: 8s, flow: {patience: 12s}, store: {heartbeat: 150ms, election_timeout: 500ms..1s}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -9,7 +9,7 @@ seed: 1
 duration: 44s
 settle: 19s
 systems:
-  stack: {model: stack, nodes: 32, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}, functions: true}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}, functions: true}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -11,7 +11,6 @@ settle: 26s
 systems:
   stack:
     model: stack
-    nodes: 31
     parameters: {size: small, service_state: veristore, counts: {engines: 2, routers: 2}, rollouts: true, patience: 12s, flow: {patience: 18s}, serving: {drain: 1s}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}

@@ -11,7 +11,6 @@ settle: 22s
 systems:
   stack:
     model: stack
-    nodes: 29
     parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}}
 network:
   bandwidth: 128KiB/s

@@ -10,7 +10,6 @@ settle: 19s
 systems:
   stack:
     model: stack
-    nodes: 29
     parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}, cluster: {compact: 10, history: 10}, serving: {snapshot_every: 3}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}

@@ -10,7 +10,6 @@ settle: 23s
 systems:
   stack:
     model: stack
-    nodes: 38
     parameters:
       size: small
       service_state: veristore

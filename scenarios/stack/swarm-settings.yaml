@@ -11,7 +11,6 @@ settle: 0s
 systems:
   stack:
     model: stack
-    nodes: 29
     parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s, retention: 10s}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}

@@ -10,7 +10,6 @@ settle: 19s
 systems:
   stack:
     model: stack
-    nodes: 29
     parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}, search: {lease: 1500ms, retry_cap: 3s, stuck: 3s, group_session: 900ms}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}

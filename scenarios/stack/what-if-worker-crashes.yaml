@@ -10,7 +10,7 @@ duration: 22s
 settle: 19s
 stop: violation
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 38s
 settle: 23s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, patience: 8s, flow: {patience: 12s}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
   zones:

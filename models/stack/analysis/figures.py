@@ -1,15 +1,15 @@
 """Draws the load, latency, retries and GPU use of a run of the AI stack on the caller's matplotlib axes."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from models.stack.analysis.gauges import Gauge
 from models.stack.analysis.layering import StackLayering
 from models.stack.analysis.metrics import TIMED_LAYERS, Amplification, Timeline, amplification, journeys, recoveries
 from models.stack.analysis.reservation_bars import ReservationBar, rows_of
 from models.stack.model import build
-from models.stack.settings import StackSettings
 from sim import SECOND, Emitted, Run, System
+from sim.model import find_model
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -47,7 +47,9 @@ def _layering_of(run: Run) -> StackLayering:
     """Rebuild the run's system to find out which layer and role each node has."""
     entry = next(iter(run.systems.values()))
     names = sorted(run.servers, key=lambda name: (len(name), name))  # n1, n2, ... in the order of deployment
-    system = System("stack", names, StackSettings.model_validate(dict(entry.parameters)))
+    system: System[Any] = System(
+        "stack", names, find_model(entry.model).parameters.model_validate(dict(entry.parameters))
+    )
     build(system)
     return StackLayering(system)
 
@@ -104,7 +106,7 @@ def draw_shares(ax: "Axes", operations: Sequence[Timeline], bins: int = 12) -> "
     documents = [
         timeline for timeline in operations if timeline.end is not None and timeline.name.startswith("document")
     ]
-    width = max(1, -(-(max(timeline.begin for timeline in documents) + 1) // bins))
+    width = max(1, -(-(max((timeline.begin for timeline in documents), default=0) + 1) // bins))
     groups = [[timeline for timeline in documents if timeline.begin // width == n] for n in range(bins)]
     base = [0.0] * bins
     for layer in TIMED_LAYERS:

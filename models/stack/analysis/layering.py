@@ -9,9 +9,7 @@ from models.stack.analysis.gauges import Gauge, gauges
 from models.stack.analysis.phrases import EMPTY_VALUES, PHRASES
 from models.stack.invariants.layers.verdicts import LAYER_ORDER
 from models.stack.invariants.layers.wrappers import Layers
-from models.stack.protocol.deployment import deploy
-from models.stack.protocol.parts import StackParts
-from models.stack.protocol.wiring import Wiring
+from models.stack.protocol.roles import servers_by_role
 from models.stack.settings import StackSettings
 from sim import Emitted, System
 
@@ -94,38 +92,7 @@ def _placeholders(phrase: str) -> list[str]:
 
 
 def _roles(system: System[StackSettings]) -> Iterator[tuple[str, str]]:
-    """Yield (node, ``layer/role``) for each server that has a single role."""
-    settings = system.parameters
-    deployment = deploy(settings, system.servers)
-    wiring = Wiring(settings, deployment, StackParts())
-    layout = wiring.search_layout
-    groups = {
-        "smartsearch/broker": layout.brokers,
-        "smartsearch/controller": (layout.controller,),
-        "smartsearch/database": (layout.database,),
-        "smartsearch/embedder": (layout.embedder,),
-        "smartsearch/api": (layout.api,),
-        "smartsearch/relay": layout.relays,
-        "smartsearch/caretaker": (layout.caretaker,),
-        "smartsearch/worker": layout.workers,
-        "agentflow/decider": deployment.deciders,
-        "agentflow/worker": deployment.flow_workers,
-        "agentflow/notifier": (deployment.notifier,),
-        "veristore/caretaker": (deployment.caretaker,),
-        "serving/engine": deployment.engines,
-        "serving/router": deployment.routers,
-    }
-    if deployment.veriflow:
-        cluster = wiring.veriflow_layout
-        groups |= {
-            "veriflow/store": (cluster.store,),
-            "veriflow/front": cluster.apis,
-            "veriflow/scheduler": cluster.schedulers,
-            "veriflow/controller": cluster.controllers,
-            "veriflow/checkpoints": (cluster.checkpoints,),
-            "veriflow/agent": cluster.agents,
-            "veriflow/runtime": cluster.runtimes,
-        }
-    for role, nodes in groups.items():
+    """Yield (node, ``layer/role``) for each server. A replica is named by its layer alone."""
+    for role, nodes in reversed(servers_by_role(system.parameters, system.servers).items()):  # the first role wins
         for node in nodes:
-            yield node, role
+            yield node, "agreement/anchor" if role.endswith("/anchor") else role.removesuffix("/replica")

@@ -40,4 +40,4 @@ def rows_of(emitted: Iterable[Emitted], end_ns: int) -> list[ReservationBar]:
         elif isinstance(record.event, veriflow.Released):
             released = [open_bars.pop(row.id) for row in ledger.apply(record.event) if row.id in open_bars]
             bars += [replace(bar, end=record.t_ns) for bar in released]
-    return sorted([*bars, *open_bars.values()], key=lambda bar: (bar.node, bar.device, bar.begin))
+    return sorted([*bars, *open_bars.values()], key=lambda bar: (len(bar.node), bar.node, bar.device, bar.begin))

@@ -3,6 +3,7 @@
 from collections import Counter, deque
 
 from models.stack.events import Answered, Asked, PortCalled
+from models.stack.invariants.replicas import WipedReplicas
 from models.stack.protocol.deployment import Deployment
 from models.stack.protocol.ports.backpressure import BUDGET_WINDOW, RETRY_SHARE_PPM
 from sim import SECOND, Emitted, RunRecord, format_ns
@@ -121,7 +122,10 @@ class Goodput(LivenessCheck):
 
     name = "goodput"
 
-    def __init__(self, recovery_ns: int, client_timeout: int, deployment: Deployment) -> None:
+    def __init__(
+        self, recovery_ns: int, client_timeout: int, deployment: Deployment, wiped: WipedReplicas | None = None
+    ) -> None:
+        self._wiped = wiped or WipedReplicas()
         self._deployment = deployment
         self.claim = f"goodput was back within {format_ns(recovery_ns)} of healing"
         self.settle_needed_ns = recovery_ns + BUDGET_WINDOW
@@ -129,10 +133,11 @@ class Goodput(LivenessCheck):
         self._client_timeout = client_timeout
 
     def at_end(self, record: RunRecord) -> None:
-        if self._deployment.has_full_capacity_without(record.down):
+        lost = self._wiped.with_down(record)
+        if self._deployment.has_full_capacity_without(lost):
             super().at_end(record)
         else:
-            self.not_judged(f"the stack lacks capacity without {', '.join(record.down)}")
+            self.not_judged(f"the stack lacks capacity without {', '.join(lost)}")
 
     def after_settle(self, record: RunRecord) -> None:
         # Ignore the operations that the end of the run may have cut short.

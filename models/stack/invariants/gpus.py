@@ -4,6 +4,8 @@ Veriflow, the GPU orchestrator, records each reservation as a row in its ledger.
 starts a new epoch when it loses its memory.
 """
 
+from collections.abc import Sequence
+
 from models import llm_cache, veriflow, veristore
 from models.stack.events import GpuMemoryAllocated, GpuMemoryFreed
 from models.stack.protocol.gpus.checkpoints import CHECKPOINT_BUCKET, checkpoint_body, checkpoint_key
@@ -182,14 +184,16 @@ class CheckpointReadable(Invariant):
 class NoStaleRouting(Invariant):
     """A router stops using an engine's old epoch soon after the engine has reserved memory for a newer one.
 
-    The limit is the router's heartbeat timeout plus one second. The router gets that time again after each fault.
+    The limit is the router's heartbeat timeout plus one second. The router gets that time again after each fault of the
+    `needed` servers: those that serve, reserve GPUs or keep the routers' state.
     """
 
     name = "no-stale-routing"
     claim = "no router kept using an old epoch of an engine"
     not_judged_reason = "no request was routed to an engine with a reservation"
 
-    def __init__(self, heartbeat_timeout: int) -> None:
+    def __init__(self, heartbeat_timeout: int, needed: Sequence[str] = ()) -> None:
+        self._needed = needed
         self._time_limit = heartbeat_timeout + SECOND
         self._ledger = LedgerView()
         self._newest: dict[str, tuple[int, Emitted[veriflow.Claimed]]] = {}
@@ -211,7 +215,7 @@ class NoStaleRouting(Invariant):
 
     def at_end(self, record: RunRecord) -> None:
         for claimed, routed in self._late:
-            faults = record.disturbances.among(record.servers).exceeding(self._time_limit // 10)
+            faults = record.disturbances.among(self._needed or record.servers).exceeding(self._time_limit // 10)
             if not self.excused(faults.longest_quiet_ns(claimed.t_ns, routed.t_ns) <= self._time_limit):
                 event = routed.event
                 sentence = (

@@ -4,6 +4,8 @@ The registry of releases is a bucket of the object store. A rollout writes one k
 another to withdraw it.
 """
 
+from collections.abc import Sequence
+
 from models import llm_cache, veristore
 from models.stack.protocol.workflows.rollouts import REGISTRY_BUCKET, registered_key, rolled_back_release, withdrawn_key
 from sim import Emitted, RunRecord, format_ns
@@ -16,14 +18,15 @@ class AnswerReleased(Invariant):
     """Every token comes from the initial version, a registered release, or a version that rolls such a release back.
 
     Inference engines change version one at a time, so a withdrawn release may go on serving for a while. That
-    release must stop serving once the system has been free of faults for `time_limit` ns.
+    release must stop serving once the `needed` servers have been free of faults for `time_limit` ns.
     """
 
     name = "answer-released"
     claim = "every token came from a version that was registered and not withdrawn"
     not_judged_reason = "the serving layer delivered no tokens"
 
-    def __init__(self, time_limit: int) -> None:
+    def __init__(self, time_limit: int, needed: Sequence[str] = ()) -> None:
+        self._needed = needed
         self._time_limit = time_limit
         self._registry: dict[str, Emitted] = {}
         self._last_output: dict[int, Emitted] = {}
@@ -49,7 +52,7 @@ class AnswerReleased(Invariant):
         return version == INITIAL_VERSION or any(registered_key(release) in self._registry for release in releases)
 
     def at_end(self, record: RunRecord) -> None:
-        faults = record.disturbances.among(record.servers).exceeding(self._time_limit // 100)
+        faults = record.disturbances.among(self._needed or record.servers).exceeding(self._time_limit // 100)
         for version, output in self._last_output.items():
             withdrawn = self._registry.get(withdrawn_key(version))
             if withdrawn is None or output.t_ns - withdrawn.t_ns <= self._time_limit:

@@ -4,6 +4,8 @@ Each layer still passes its own checks, but the end-to-end check in `breaks` fai
 such a bug was seen. An `Attempt` is one execution of a workflow step.
 """
 
+from functools import cached_property
+
 from typing_extensions import override
 
 from models import smartsearch, veriflow
@@ -11,10 +13,14 @@ from models.agentflow import Attempt, StepGiven
 from models.stack.mutants.catalogue import LEDGER_MUTANTS, MUTANTS
 from models.stack.protocol.gpus.checkpoints import ObjectCheckpoints
 from models.stack.protocol.gpus.engine import GpuEngine, reservation_owner
+from models.stack.protocol.organisations.anchor import Anchor
 from models.stack.protocol.organisations.ledger import AnchorLedger
 from models.stack.protocol.organisations.messages import Offer
+from models.stack.protocol.organisations.reader import LedgerReader
 from models.stack.protocol.ports.backpressure import CallerRetryBudget, ConcurrencyLimit
 from models.stack.protocol.ports.interfaces import CallScope, Generated
+from models.stack.protocol.store.group_replica import GroupReplica
+from models.stack.protocol.store.whole_put import GroupMachine
 from models.stack.protocol.workflows.api import StackApi
 from models.stack.protocol.workflows.documents import DocumentWorkflow
 from models.stack.protocol.workflows.leader_client import StackWorker
@@ -294,3 +300,60 @@ class TrustsRoot(AnchorLedger):
     @override
     def is_certified(self, offer: Offer) -> bool:
         return True
+
+
+@LEDGER_MUTANTS.add(
+    "keeps-last-batch",
+    replaces="anchor",
+    breaks="ledger-progress",
+    scenario="promised-batches",
+    source="an off-by-one error in a queue, which shows only when no further item follows",
+)
+class KeepsLastBatch(Anchor):
+    """Offers a batch only once the next one exists, so the last promised batch never enters the ledger."""
+
+    @override
+    def has_batch(self, batch_number: int) -> bool:
+        return super().has_batch(batch_number + 1)
+
+
+@LEDGER_MUTANTS.add(
+    "trusts-one-anchor",
+    replaces="ledger_reader",
+    breaks="ledger-reads-final",
+    scenario="lying-to-readers",
+    source="Castro and Liskov, OSDI 1999, section 4.1: a client waits for f + 1 equal replies",
+)
+class TrustsOneAnchor(LedgerReader):
+    """Accepts an entry that a single anchor reports."""
+
+    @override
+    def reports_needed(self) -> int:
+        return 1
+
+
+class _QueryCache(GroupMachine):
+    """Answers a repeated query with its previous reply, and only then renews that reply."""
+
+    @cached_property
+    def _replies(self) -> dict[bytes, bytes]:
+        return {}
+
+    @override
+    def query(self, query: bytes) -> bytes:
+        fresh = super().query(query)
+        reply, self._replies[query] = self._replies.get(query, fresh), fresh
+        return reply
+
+
+@MUTANTS.add(
+    "stale-read",
+    replaces="replica",
+    breaks="linearizable",
+    scenario="restarted-router",
+    source="a read cache that no write invalidates (stale-while-revalidate, RFC 5861)",
+)
+class StaleRead(GroupReplica):
+    """Serves reads from a cache behind Raft's read protocol, so Raft's own checks see nothing wrong."""
+
+    machine_class = _QueryCache

@@ -34,6 +34,12 @@ class Deployment:
     serverless: tuple[str, ...] = ()
     organisations: tuple[Organisation, ...] = ()
 
+    @property
+    def raft_groups(self) -> dict[str, tuple[str, ...]]:
+        """The servers of each distinct Raft group, by the name of its layer."""
+        metadata = {} if self.metadata_group == self.object_group else {"metadata": self.metadata_group}
+        return {"veristore": self.object_group, **metadata, **{org.name: org.servers for org in self.organisations}}
+
     def can_announce_without(self, down: Collection[str], database: str) -> bool:
         """Return whether the other servers can finish the workflow of a published document."""
         needed = ((self.notifier,), (database,), self.deciders, self.flow_workers)

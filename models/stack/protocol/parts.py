@@ -6,7 +6,9 @@ from models import agentflow, bft, llm_cache, rfid_moe, smartsearch, tyche, veri
 from models.stack.protocol.gpus.checkpoints import ObjectCheckpoints
 from models.stack.protocol.gpus.engine import GpuEngine
 from models.stack.protocol.gpus.preload_worker import PreloadWorker
+from models.stack.protocol.organisations.anchor import Anchor
 from models.stack.protocol.organisations.ledger import AnchorLedger
+from models.stack.protocol.organisations.reader import LedgerReader
 from models.stack.protocol.ports.backpressure import CallerRetryBudget, ConcurrencyLimit
 from models.stack.protocol.ports.cache_inference import CachedInference
 from models.stack.protocol.ports.devices import LedgerDevices
@@ -60,4 +62,6 @@ class StackParts:
     budget: type[CallerRetryBudget] = CallerRetryBudget  # limits retries
     concurrency_limit: type[ConcurrencyLimit] = ConcurrencyLimit
     ledger: type[AnchorLedger] = AnchorLedger  # the ledger that organisations share
+    ledger_reader: type[LedgerReader] = LedgerReader
+    anchor: type[Anchor] = Anchor
     agreement: bft.Parts = field(default_factory=bft.Parts)

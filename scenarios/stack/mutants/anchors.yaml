@@ -8,7 +8,7 @@ seed: 1
 duration: 6s
 settle: 3s
 systems:
-  stack: {model: "models.stack:ORGANISATIONS", nodes: 35, parameters: {size: small, inference: stand_in, gpus: stand_in}}
+  stack: {model: "models.stack:ORGANISATIONS", parameters: {size: small, inference: stand_in, gpus: stand_in}}
 network:
   latency: {lognormal: {median: 1ms, p99: 20ms}}
   duplicate: 5%

@@ -8,7 +8,7 @@ seed: 1
 duration: 8s
 settle: 1s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_patience: 1s}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_patience: 1s}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

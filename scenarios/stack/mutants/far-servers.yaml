@@ -8,7 +8,7 @@ seed: 1
 duration: 16s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_time: 5s..6s, flow: {decisions: 1}}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_time: 5s..6s, flow: {decisions: 1}}}
 network:
   latency: 30ms
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 10s
 settle: 1s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, gather: 0s, train: 300ms..1500ms, search: {relay_poll: 50ms, fetch_wait: 100ms}}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, gather: 0s, train: 300ms..1500ms, search: {relay_poll: 50ms, fetch_wait: 100ms}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
   duplicate: 3%

@@ -8,7 +8,7 @@ seed: 1
 duration: 4s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, inference: cache}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, inference: cache}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

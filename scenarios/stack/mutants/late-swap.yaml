@@ -8,7 +8,7 @@ seed: 1
 duration: 44s
 settle: 28s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore, rollouts: true, serving: {drain: 1s}}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore, rollouts: true, serving: {drain: 1s}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -10,7 +10,6 @@ settle: 1s
 systems:
   stack:
     model: stack
-    nodes: 19
     parameters: {size: small, inference: stand_in, gpus: stand_in, gather: 0s, search: {relay_poll: 50ms, fetch_wait: 100ms, lease: 600ms, sweep: 200ms, stuck: 1500ms, retry_first: 200ms, group_session: 900ms}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}

@@ -8,7 +8,7 @@ seed: 1
 duration: 7s
 settle: 1s
 systems:
-  stack: {model: "models.stack:ORGANISATIONS", nodes: 35, parameters: {size: small, inference: stand_in, gpus: stand_in}}
+  stack: {model: "models.stack:ORGANISATIONS", parameters: {size: small, inference: stand_in, gpus: stand_in}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 27s
 settle: 13s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_places: 3, engine_time: 400ms..600ms, patience: 2s}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, engine_places: 3, engine_time: 400ms..600ms, patience: 2s}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 3
 duration: 5s
 settle: 1s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, search: {lease: 400ms, sweep: 100ms}}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, search: {lease: 400ms, sweep: 100ms}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

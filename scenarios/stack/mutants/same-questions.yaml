@@ -8,7 +8,7 @@ seed: 1
 duration: 5s
 settle: 1s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, gather: 0s, engine_time: 5ms..20ms, search: {relay_poll: 50ms, fetch_wait: 100ms}}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, gather: 0s, engine_time: 5ms..20ms, search: {relay_poll: 50ms, fetch_wait: 100ms}}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 3s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in}}
 network:
   latency: {lognormal: {median: 500us, p99: 3ms}}
 workload:

@@ -8,7 +8,7 @@ seed: 1
 duration: 10s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 19, parameters: {size: small, inference: stand_in, gpus: stand_in, questions: 1}}
+  stack: {model: stack, parameters: {size: small, inference: stand_in, gpus: stand_in, questions: 1}}
 network:
   latency: 500us
 workload:

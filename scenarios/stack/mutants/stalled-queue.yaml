@@ -8,7 +8,7 @@ seed: 1
 duration: 45s
 settle: 0s
 systems:
-  stack: {model: stack, nodes: 29, parameters: {size: small, service_state: veristore}}
+  stack: {model: stack, parameters: {size: small, service_state: veristore}}
 network:
   latency: 500us
 workload:

@@ -51,8 +51,8 @@ def test_hiding_what_the_experts_said_is_found() -> None:
 def test_the_mixtures_own_invariants_are_asked_and_without_it_nothing_is_claimed() -> None:
     with_it = run(load(EXPERTS, SHORT))
     without = run(load(SCENARIOS / "calm.yaml", SHORT[:2]))
-    said = [one.detail for each in (with_it, without) for one in each.checks if one.check == "experts/no-silent-loss"]
-    assert said[0] != said[1] == "nothing to judge: there is no layer experts here"
+    assert "experts/no-silent-loss" in [verdict.check for verdict in with_it.checks]
+    assert not [verdict for verdict in without.checks if verdict.check.startswith("experts/")]
 
 
 def test_a_mixture_that_does_not_fit_is_refused_by_its_own_rules() -> None:

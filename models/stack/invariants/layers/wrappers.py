@@ -8,7 +8,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from models.bft.invariants.base import NotApplicable
 from models.stack.invariants.layers.verdicts import LayerVerdicts
+from models.stack.invariants.replicas import WipedReplicas, has_quorum
 from sim import Check, Emitted, Event, RunRecord, System, Verdict
 from sim.invariants import nothing_judged
 
@@ -23,6 +25,7 @@ class Layers:
         self.callers: dict[str, tuple[str, ...]] = {}
         """Clients by layer. If a layer is listed here, its checks see only these clients and its own servers."""
 
+        self.wiped = WipedReplicas()
         self.dispatchers: dict[str, Dispatcher] = {}
         self.volume_owners: tuple[str, ...] = ()
         """The servers that keep their state in the Raft group `metadata` instead of on a disk."""
@@ -30,8 +33,8 @@ class Layers:
     def unavailable_nodes(self, down: tuple[str, ...]) -> tuple[str, ...]:
         """Return the nodes that are down. If the metadata group has no quorum, add the nodes that depend on it."""
         group = self.systems["metadata"].servers if self.volume_owners else ()
-        has_quorum = 2 * sum(name not in down for name in group) > len(group)
-        return down if has_quorum else tuple(dict.fromkeys((*down, *self.volume_owners)))
+        is_served = has_quorum(group, {*down, *self.wiped.starts})
+        return down if is_served else tuple(dict.fromkeys((*down, *self.volume_owners)))
 
     def node_filter(self, layer: str, siblings: Iterable[str]) -> Callable[[str], bool]:
         """Return a predicate for the nodes whose events the layer's checks receive.
@@ -138,9 +141,13 @@ class LayerCheck(Check):
         self._verdicts.add(self._layer, verdict)
         return verdict
 
+    def verdicts(self, record: RunRecord) -> Iterable[Verdict]:
+        """Omit a check that does not apply to the layer's protocol, such as that of another agreement algorithm."""
+        return () if isinstance(self._check, NotApplicable) else (self.conclude(record),)
+
 
 class AbsentLayerCheck(Check):
-    """Replaces a check of a layer that is not deployed."""
+    """Replaces a check of a layer or a feature that is not deployed. A run has no verdict of it."""
 
     def __init__(self, name: str, layer: str) -> None:
         self.name = name
@@ -148,6 +155,9 @@ class AbsentLayerCheck(Check):
 
     def conclude(self, record: RunRecord) -> Verdict:  # noqa: ARG002
         return nothing_judged(self.name, f"there is no layer {self._layer} here")
+
+    def verdicts(self, record: RunRecord) -> Iterable[Verdict]:  # noqa: ARG002
+        return ()
 
 
 CheckFactory = Callable[[System[Any]], Check]

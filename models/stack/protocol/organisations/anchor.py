@@ -23,6 +23,7 @@ from sim.agreement import Share
 BATCH_INTERVAL = 500 * MS
 STORE_TIMEOUT = 2 * SECOND
 BATCH_MAX = 16
+PAGE_ROWS_MAX = 64
 
 
 class Anchor(bft.Party):
@@ -76,6 +77,12 @@ class Anchor(bft.Party):
     def on_offer(self, source: str, offer: messages.Offer) -> None:  # noqa: ARG002 - any sender may relay an offer
         self._ledger.add_offer(offer)
 
+    @on(messages.ReadLedger)
+    def read_ledger(self, _: Caller, request: messages.ReadLedger) -> messages.LedgerPage:
+        """Reply with decided entries. The reply leaves only after the journal that decides them is durable."""
+        start = max(0, request.start)
+        return messages.LedgerPage(start, tuple(self._ledger.rows[start : start + PAGE_ROWS_MAX]))
+
     async def run_batches(self) -> None:
         await self._load_batches()
         while True:
@@ -124,7 +131,7 @@ class Anchor(bft.Party):
     async def _offer_next(self) -> None:
         """Broadcast the first batch that is not yet in the ledger, with its certificate."""
         batch_number = self._ledger.last_batch(self._org.name) + 1
-        if batch_number > len(self._offers_by_batch):
+        if not self.has_batch(batch_number):
             return
         offer = self._offers_by_batch[batch_number - 1]
         if offer is None:
@@ -132,6 +139,9 @@ class Anchor(bft.Party):
         if offer is not None:
             self.broadcast((member.anchor for member in self._organisations.values()), offer)
             self._ledger.add_offer(offer)
+
+    def has_batch(self, batch_number: int) -> bool:
+        return batch_number <= len(self._offers_by_batch)
 
     async def _certify(self, batch_number: int) -> messages.Offer | None:
         """Collect a quorum of signatures on the root of batch `batch_number`. Return None if too few servers reply."""

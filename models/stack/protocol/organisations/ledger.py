@@ -23,6 +23,7 @@ class AnchorLedger(bft.Service):
     def __init__(self, party: bft.Party, organisations: Mapping[str, messages.Organisation]) -> None:
         super().__init__(party)
         self.is_recovering = True
+        self.rows: list[messages.LedgerRow] = []
         self._epochs_with_messages: set[int] = set()
         self._organisations = organisations
         self._last_batches_by_epoch: list[LastBatches] = [{}, {}]
@@ -117,6 +118,7 @@ class AnchorLedger(bft.Service):
             if offer is not None:
                 last_batches[offer.organisation] = offer.n
                 self._offers.pop((offer.organisation, offer.n), None)
+                self.rows.append((epoch, offer.organisation, offer.n, offer.root))
                 self.party.emit(Delivered((offer.organisation, offer.n), epoch, offer.organisation))
                 self.party.emit(LedgerEntry(epoch, offer.organisation, offer.n, offer.root))
             self._last_batches_by_epoch.append(last_batches)

@@ -48,6 +48,23 @@ class Offer(Message):
     shares: tuple[Share, ...]
 
 
+LedgerRow = tuple[int, str, int, str]
+"""An entry as clients read it: the epoch, the organisation, the batch number and the root."""
+
+
+class LedgerPage(Message):
+    """An anchor's entries from position `start` on. The first entry of the ledger has position 0."""
+
+    start: int
+    rows: tuple[LedgerRow, ...]
+
+
+class ReadLedger(Request[LedgerPage]):
+    """A client asks an anchor for the entries from position `start` on."""
+
+    start: int
+
+
 class Entry(Message):
     """A proposal for one agreement instance. `offer` is None if the proposer has no batch."""
 

@@ -35,6 +35,11 @@ def encode(put: WholePut) -> bytes:
     return PUT_PREFIX + _encode(put)
 
 
+def decode(command: bytes) -> WholePut | None:
+    """Return None if the bytes are an ordinary command."""
+    return _decode(command.removeprefix(PUT_PREFIX)) if command.startswith(PUT_PREFIX) else None
+
+
 class GroupMachine(veristore.StoreMachine):
     """The state machine of the stack's Raft groups: VeriStore with the additional command `WholePut`."""
 
@@ -42,9 +47,9 @@ class GroupMachine(veristore.StoreMachine):
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply the log entry at `index` and return the encoded reply. Other commands pass through unchanged."""
         apply_command, first = super().apply, index * INDEXES_PER_ENTRY
-        if command[:2] != PUT_PREFIX:
+        put = decode(command)
+        if put is None:
             return apply_command(first, command)
-        put = _decode(command[2:])
         size = len(put.body)
         open_put = veristore.OpenPut(put.bucket, put.key, size, chunk_size=size, md5=put.md5)
         opened = apply_command(first, veristore.encode_command(open_put))
