@@ -24,7 +24,7 @@ def recoveries(run: Run) -> list[Recovery]:
     results = []
     for fault in run.fired:
         healed = fault.heal_ns
-        if healed is not None and healed < last_call_ns:
+        if healed is not None and healed < last_call_ns and not fault.is_permanent:
             first_success_ns = next((ret for ret, call in successes if ret >= healed and call >= healed), None)
             after = None if first_success_ns is None else first_success_ns - healed
             results.append(

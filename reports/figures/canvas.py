@@ -1,6 +1,6 @@
 """Helpers that all figures share: styled axes, captions, time windows and reproducible files."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
@@ -53,11 +53,31 @@ def panels(rows: int = 1, columns: int = 1, height: float = 2.6, *, share_y: boo
     return [ax for row in grid for ax in row]
 
 
+def lanes_height(lanes: int, per_lane: float) -> float:
+    """Return the inches for this many lanes. Beyond a dozen, a lane is only as high as its label."""
+    return max(min(lanes, 12) * per_lane, lanes * 0.17)
+
+
+def note_if_empty(ax: "Axes", is_empty: bool, text: str) -> None:
+    if is_empty:
+        box = {"facecolor": "white", "edgecolor": "none"}
+        ax.text(0.5, 0.5, text, transform=ax.transAxes, ha="center", va="center", color=GREY, bbox=box, zorder=7)
+
+
 def add_caption(ax: "Axes", text: str) -> None:
     from textwrap import fill
 
+    label_length = max((len(label.get_text()) for label in ax.get_yticklabels()), default=0)
+    shift = 4 * label_length if label_length > 12 else 0  # begin below long labels, to leave the axes their width
     ax.annotate(
-        fill(text, 100), (0, 0), (0, -33), "axes fraction", "offset points", va="top", fontsize=7.5, color="#555555"
+        fill(text, 100),
+        (0, 0),
+        (-shift, -33),
+        "axes fraction",
+        "offset points",
+        va="top",
+        fontsize=7.5,
+        color="#555555",
     )
 
 
@@ -80,18 +100,25 @@ def set_time_axis(ax: "Axes", begin_ns: int, end_ns: int) -> float:
 
 def set_log_scale(ax: "Axes", which: Literal["x", "y"]) -> None:
     """Make an axis logarithmic, with plain tick labels: 10, 100, 1,000."""
-    from matplotlib.ticker import FuncFormatter, NullFormatter
+    from matplotlib.ticker import FuncFormatter
 
     (ax.set_xscale if which == "x" else ax.set_yscale)("log")
     axis = ax.xaxis if which == "x" else ax.yaxis
     axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
-    axis.set_minor_formatter(NullFormatter())
+
+    def format_minor(value: float, _: object) -> str:
+        """Label the ticks between the powers of ten only if the axis would otherwise have hardly any labels."""
+        low, high = sorted(axis.get_view_interval())
+        first_digit = f"{value:e}"[0]
+        return f"{value:,.10g}" if high < 4 * low or (high < 50 * low and first_digit in "25") else ""
+
+    axis.set_minor_formatter(FuncFormatter(format_minor))
 
 
-def add_lanes(ax: "Axes", names: tuple[str, ...]) -> dict[str, int]:
+def add_lanes(ax: "Axes", names: tuple[str, ...], labels: Sequence[str] = ()) -> dict[str, int]:
     """Create a horizontal lane per name, from the top down. Return the y position of each."""
     ax.set_ylim(len(names) - 0.4, -0.6)
-    ax.set_yticks(range(len(names)), names)
+    ax.set_yticks(range(len(names)), labels or names)
     ax.grid(visible=False, axis="y")
     ax.tick_params(axis="y", length=0)
     return {name: index for index, name in enumerate(names)}

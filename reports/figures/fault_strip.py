@@ -8,10 +8,13 @@ from reports.figures.canvas import (
     WindowBound,
     add_caption,
     add_lanes,
+    lanes_height,
+    note_if_empty,
     set_time_axis,
     styled_axes,
     time_window_ns,
 )
+from reports.figures.nodes import node_labels
 from reports.figures.shading import (
     active_faults,
     fault_colour_and_hatch,
@@ -21,26 +24,31 @@ from reports.figures.shading import (
     mark_settle_phase,
 )
 from sim.execution.result import FiredFault, Run
+from sim.world.units import format_count
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 SKIPPED = "skipped"
+_SERVERS_MAX = 12
 
 
 def fault_strip(run: Run, start: WindowBound = None, end: WindowBound = None, *, ax: "Axes | None" = None) -> "Axes":
     """Draw faults as bars, hatched by kind. Letters mark the sides of a partition.
 
-    Faults that had no target appear as crosses in a separate lane.
+    Faults that had no target appear as crosses in a separate lane. Of more than 12 servers, only those that a fault
+    hit get a lane.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     fired = active_faults(run, begin_ns, end_ns)
     skipped = [fault for fault in run.skipped if begin_ns <= fault.at_ns <= end_ns]
     targets = {name for fault in fired for name in fault.targets}
-    names = (*run.servers, *(name for name in run.clients if name in targets), *((SKIPPED,) if skipped else ()))
-    with styled_axes(ax, height=1.3 + 0.3 * len(names)) as ax:
+    servers = [name for name in run.servers if len(run.servers) <= _SERVERS_MAX or name in targets]
+    names = (*servers, *(name for name in run.clients if name in targets), *((SKIPPED,) if skipped else ()))
+    with styled_axes(ax, height=1.3 + lanes_height(max(2, len(names)), 0.3)) as ax:
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
-        lane_of = add_lanes(ax, names)
+        lane_of = add_lanes(ax, names, node_labels(run, names))
+        note_if_empty(ax, not fired and not skipped, "no fault in this window")
         for fault in fired:
             _draw(ax, run, fault, lane_of, ns_per_unit)
         for skipped_fault in skipped:
@@ -56,7 +64,9 @@ def fault_strip(run: Run, start: WindowBound = None, end: WindowBound = None, *,
         legend_on_right(
             ax, fault_legend_patches([*(fault.kind for fault in fired), *(fault.kind for fault in skipped)])
         )
-        text = f"{run.scenario}, seed {run.seed}: {len(fired)} faults fired, {len(skipped)} found no target"
+        text = f"{run.scenario}, seed {run.seed}: {format_count(len(fired), 'fault')} fired"
+        text += f", {len(skipped)} found no target"
+        text += f"; {spared} servers had no fault" if (spared := len(run.servers) - len(servers)) else ""
         add_caption(
             ax, text + ("; letters are the sides of a partition" if any(_sides(fault) for fault in fired) else "")
         )

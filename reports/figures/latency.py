@@ -9,6 +9,7 @@ from reports.figures.canvas import (
     NEAR_BLACK,
     WindowBound,
     add_caption,
+    note_if_empty,
     set_log_scale,
     set_time_axis,
     styled_axes,
@@ -33,9 +34,9 @@ def latency(
 ) -> "Axes":  # fmt: skip
     """Draw the latency quantiles of successful operations (ms, log scale).
 
-    Operations are grouped by call time into windows of length `every`. A window needs at least five operations. The
-    band is the median's 95% interval, from order statistics. Crosses at the bottom mark operations that failed or never
-    returned.
+    Operations are grouped by call time into windows of length `every`. In a window with fewer than five, each
+    operation is a dot instead. The band is the median's 95% interval, from order statistics. Crosses at the bottom mark
+    operations that failed or never returned.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     width_ns = DURATION.parse(every)
@@ -47,14 +48,21 @@ def latency(
         handles = shade_faults(ax, run, begin_ns, end_ns, ns_per_unit)
         set_log_scale(ax, "y")
         ax.set_ylabel("latency (ms)")
-        for style, quantile in enumerate(quantiles):
-            _draw_quantile(ax, succeeded, quantile, style, width_ns, ns_per_unit)
+        is_sparse = succeeded.groupby(succeeded["call_ns"] // width_ns)["call_ns"].transform("size") < _MIN_SAMPLES
+        sparse, dense = succeeded[is_sparse], succeeded[~is_sparse]
+        for style, quantile in enumerate(() if dense.empty else quantiles):
+            _draw_quantile(ax, dense, quantile, style, width_ns, ns_per_unit)
+        if not sparse.empty:
+            times, latencies = sparse["call_ns"] / ns_per_unit, sparse["latency_ms"].to_numpy(dtype=float)
+            ax.plot(times, latencies, "o", color=COLOURS[-1], markersize=3.5, label="one operation", zorder=3)
+        note_if_empty(ax, succeeded.empty, "no operation succeeded in this window")
         _mark_unsuccessful(ax, frame, ns_per_unit)
         legend_on_right(ax, [*ax.get_legend_handles_labels()[0], *handles])
-        text = f"{run.scenario}, seed {run.seed}: {len(succeeded):,} operations in windows of {every}"
+        text = f"{run.scenario}, seed {run.seed}: {len(succeeded):,} operations succeeded"
+        text += "" if dense.empty else f", in windows of {every}"
         unsuccessful = len(frame) - len(succeeded)
         text += f"; {unsuccessful:,} failed or never returned (\u00d7)" if unsuccessful else ""
-        add_caption(ax, text + ("; band: 95% interval of the median" if 0.5 in quantiles else ""))
+        add_caption(ax, text + ("; band: 95% interval of the median" if 0.5 in quantiles and not dense.empty else ""))
     return ax
 
 
@@ -73,8 +81,6 @@ def _draw_quantile(
             low.append(np.nan)
             high.append(np.nan)
         last = int(str(number))
-        if len(values) < _MIN_SAMPLES:
-            continue
         ordered = np.sort(values.to_numpy(dtype=float))
         half = 0.98 * len(ordered) ** 0.5  # 1.96 standard deviations of the median's rank
         low_rank, high_rank = int(max(0, len(ordered) / 2 - half)), int(min(len(ordered) - 1, len(ordered) / 2 + half))
@@ -85,6 +91,9 @@ def _draw_quantile(
     name = "median" if quantile == 0.5 else f"p{100 * quantile:g}"
     colour = COLOURS[style % len(COLOURS)]
     ax.plot(times, estimates, color=colour, linestyle=DASHES[style % len(DASHES)], label=name, zorder=3)
+    is_gap = np.isnan([np.nan, *times, np.nan])
+    is_alone = is_gap[:-2] & is_gap[2:]  # a line through a single window is invisible
+    ax.scatter(np.array(times)[is_alone], np.array(estimates)[is_alone], color=colour, marker="_", s=120, zorder=3)
     if quantile == 0.5:
         ax.fill_between(times, low, high, color=colour, alpha=0.22, linewidth=0, zorder=2)
 

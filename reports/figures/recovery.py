@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from reports.figures.canvas import NEAR_BLACK, add_caption, set_log_scale, styled_axes
+from reports.figures.canvas import NEAR_BLACK, add_caption, note_if_empty, set_log_scale, styled_axes
 from reports.figures.shading import fault_colour_and_hatch
 from reports.recoveries import Recovery, recoveries
 from sim.execution.result import Run
 from sim.explore.statistics import DetectionTime, median_interval
-from sim.world.units import MS
+from sim.world.units import MS, format_count
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -32,9 +32,9 @@ def recovery(runs: Iterable[Run], *, ax: "Axes | None" = None) -> "Axes":
         ax.set_ylim(len(kinds) - 0.4, -0.6)
         ax.grid(visible=False, axis="y")
         seeds = len({(sample.scenario, sample.seed) for sample in samples})
-        add_caption(
-            ax, f"n = {len(samples):,} faults that healed, in {seeds} runs; diamond: median, bar: its 95% interval"
-        )
+        note_if_empty(ax, not samples, "no fault healed before the last operation")
+        counts = f"{format_count(len(samples), 'fault')} that healed, in {format_count(seeds, 'run')}"
+        add_caption(ax, f"n = {counts}; diamond: median, bar: its 95% interval")
     return ax
 
 
@@ -44,6 +44,7 @@ def _lane(ax: "Axes", lane: int, kind: str, samples: list[Recovery]) -> None:
     colour = fault_colour_and_hatch(kind)[0]
     jitter = [lane + 0.26 * ((index * 7 % 11) / 5 - 1) for index in range(len(times))]
     ax.plot(times, jitter, marker="o", linestyle="", color=colour, alpha=0.45, markersize=3.5, zorder=2)
+    summary = [f"{len(samples) - len(times)} never"] if len(samples) > len(times) else []
     if times:
         # `median_interval` takes possibly censored observations; `found=True` means uncensored.
         interval = median_interval([DetectionTime(duration, found=True) for duration in durations])
@@ -53,8 +54,8 @@ def _lane(ax: "Axes", lane: int, kind: str, samples: list[Recovery]) -> None:
         ax.plot(
             median, lane, marker="D", color="white", markeredgecolor=NEAR_BLACK, markersize=6, zorder=4, linestyle=""
         )
-        never = f", {len(samples) - len(times)} never" if len(samples) > len(times) else ""
-        ax.annotate(
-            f"{median:,.0f} ms, n = {len(times)}{never}", (1.0, lane), (4, 0), ("axes fraction", "data"),
-            "offset points", va="center", fontsize=7.5, annotation_clip=False,
-        )  # fmt: skip
+        summary.insert(0, f"{median:,.0f} ms, n = {len(times)}")
+    ax.annotate(
+        ", ".join(summary), (1.0, lane), (4, 0), ("axes fraction", "data"), "offset points", va="center", fontsize=7.5,
+        annotation_clip=False,
+    )  # fmt: skip

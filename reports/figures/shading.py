@@ -19,7 +19,7 @@ def fault_colour_and_hatch(kind: str) -> tuple[str, str]:
 
 def fault_end_ns(fault: FiredFault, run: Run) -> int:
     """Return when the fault healed (ns), or the end of the run if it never did."""
-    return run.virtual_ns if fault.heal_ns is None else fault.heal_ns
+    return run.virtual_ns if fault.heal_ns is None or fault.is_permanent else fault.heal_ns
 
 
 def active_faults(run: Run, begin_ns: int, end_ns: int) -> list[FiredFault]:
@@ -64,10 +64,11 @@ def mark_settle_phase(ax: "Axes", run: Run, begin_ns: int, end_ns: int, ns_per_u
         ax.annotate(
             "all healed",
             (at / ns_per_unit, 1),
-            (3, -2),
+            (0, 2),
             ("data", "axes fraction"),
             "offset points",
-            va="top",
+            ha="center",
+            va="bottom",
             fontsize=7,
             color="#222222",
         )

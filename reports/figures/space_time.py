@@ -10,10 +10,13 @@ from reports.figures.canvas import (
     WindowBound,
     add_caption,
     add_lanes,
+    lanes_height,
+    note_if_empty,
     set_time_axis,
     styled_axes,
     time_window_ns,
 )
+from reports.figures.nodes import node_labels, select_nodes
 from reports.figures.shading import fault_colour_and_hatch, fault_end_ns, legend_on_right, shade_faults
 from reports.frames.messages import current_kinds, messages
 from sim.execution.result import Run
@@ -25,6 +28,8 @@ if TYPE_CHECKING:
     from pandas import DataFrame
 
 ARROWS_MAX = 250
+_IDLE_SERVERS_MAX = 12
+_OTHER_KINDS = "other"
 
 
 def space_time(
@@ -33,6 +38,7 @@ def space_time(
 ) -> "Axes":  # fmt: skip
     """Draw the messages under way in a time window, optionally only the given `kinds` between the given `nodes`.
 
+    `nodes` takes names, globs and roles such as ``role:agentflow``. A star marks a Byzantine node's lie.
     Colour and dashes show the message type. An undelivered message ends in a cross. If there are more than 250
     messages, only every n-th is drawn, and the caption gives n. The first call repeats the run to record its messages.
     """
@@ -43,29 +49,45 @@ def space_time(
     if kinds:
         frame = frame[frame["kind"].isin(current_kinds(run, kinds))]  # translates old names of message types
     active = {*frame["source"], *frame["target"]}
-    names = tuple(nodes) or tuple(
-        name for name in (*run.servers, *run.clients) if name in active or name in run.servers
-    )
+    always_shown = run.servers if len(run.servers) <= _IDLE_SERVERS_MAX else ()
+    shown = (name for name in (*run.servers, *run.clients) if name in active or name in always_shown)
+    names = select_nodes(run, nodes) if nodes else tuple(shown)
     frame = frame[frame["source"].isin(list(names)) & frame["target"].isin(list(names))].sort_values(
         "sent_ns", kind="stable"
     )
     stride = -(-len(frame) // ARROWS_MAX) or 1
     drawn = frame.iloc[::stride]
-    styles = {kind: style for style, kind in enumerate(drawn["kind"].astype(str).value_counts().sort_index().index)}
-    with styled_axes(ax, height=1.4 + 0.5 * len(names)) as ax:
+    styles = _styles(drawn)
+    with styled_axes(ax, height=1.4 + lanes_height(max(1, len(names)), 0.5)) as ax:
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
-        lane_of = add_lanes(ax, names)
+        lane_of = add_lanes(ax, names, node_labels(run, names))
+        note_if_empty(ax, drawn.empty, "no message in this window")
         handles = shade_faults(ax, run, begin_ns, end_ns, ns_per_unit, except_kinds=_kinds_on_lanes())
         _draw_lanes(ax, run, names, lane_of, begin_ns, end_ns, ns_per_unit)
         _draw_arrows(ax, drawn, styles, lane_of, ns_per_unit)
         legend_on_right(ax, [*_legend(styles), *handles])
+        lies = drawn[drawn["altered"].notna()]
+        lanes = [lane_of[name] for name in lies["source"]]
+        ax.plot(lies["sent_ns"] / ns_per_unit, lanes, "*", color=NEAR_BLACK, markersize=9, zorder=6)
         undelivered = int((~drawn["fate"].isin(["delivered", "duplicate", "in flight"])).sum())
         text = f"{run.scenario}, seed {run.seed}: {len(frame):,} messages sent"
         if earlier := int((frame["sent_ns"] < begin_ns).sum()):
             text += f" ({earlier:,} before this window)"
         text += f", {undelivered:,} of those drawn never arrived (\u00d7)" if undelivered else ""
+        text += f", {len(lies):,} of those drawn altered or forged (\u2605)" if len(lies) else ""
         add_caption(ax, text + (f"; one in {stride} is drawn" if stride > 1 else ""))
     return ax
+
+
+def _styles(drawn: "DataFrame") -> dict[str, int]:
+    """Number the message types. If there are more types than colours, the rare ones share the last colour."""
+    counts = drawn["kind"].astype(str).value_counts().sort_index().sort_values(ascending=False, kind="stable")
+    kinds = (
+        sorted(counts.index)
+        if len(counts) <= len(COLOURS)
+        else [*sorted(counts.index[: len(COLOURS) - 1]), _OTHER_KINDS]
+    )
+    return {kind: style for style, kind in enumerate(kinds)}
 
 
 def _draw_lanes(
@@ -101,7 +123,7 @@ def _draw_arrows(
     for sent, arrived, source, target, kind in zip(
         drawn["sent_ns"], drawn["delivered_ns"].fillna(-1), drawn["source"], drawn["target"], drawn["kind"], strict=True
     ):
-        number = styles[str(kind)]
+        number = styles.get(str(kind), len(COLOURS) - 1)
         colour, dashes = COLOURS[number % len(COLOURS)], DASHES[number % len(DASHES)]
         lost = arrived < 0
         source_y, target_y = float(lane_of[source]), lane_of[target]

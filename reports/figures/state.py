@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from reports import frames
 from reports.figures.canvas import COLOURS, DASHES, WindowBound, add_caption, set_time_axis, styled_axes, time_window_ns
+from reports.figures.nodes import node_labels
 from reports.figures.shading import legend_on_right, shade_faults
 from sim.execution.result import Run
 from sim.explore.debugger.values import format_value
@@ -37,14 +38,16 @@ def state(
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
         shading = shade_faults(ax, run, begin_ns, end_ns, ns_per_unit)
         lines: list[object] = []
-        for style, (node, rows) in enumerate(frame.groupby("node", observed=True)):
+        groups = list(frame.groupby("node", observed=True))
+        names = node_labels(run, [str(node) for node, _ in groups])
+        for style, (label, (_, rows)) in enumerate(zip(names, groups, strict=True)):
             before = int((rows["t_ns"] <= begin_ns).sum())
             shown = rows[rows["t_ns"] <= end_ns].iloc[max(0, before - 1) :]
             if len(shown):
                 times = [*shown["t_ns"] / ns_per_unit, end_ns / ns_per_unit]
                 colour, dashes = COLOURS[style % len(COLOURS)], DASHES[style % len(DASHES)]
                 values = [*shown["value"], shown["value"].iloc[-1]]
-                lines += ax.step(times, values, where="post", color=colour, linestyle=dashes, label=node, zorder=3)
+                lines += ax.step(times, values, where="post", color=colour, linestyle=dashes, label=label, zorder=3)
         if labels:
             ax.set_yticks(range(len(labels)), [label.replace("$", r"\$") for label in labels])
         ax.set_ylabel(field)

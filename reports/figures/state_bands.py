@@ -1,7 +1,7 @@
 """Draws the state of each server over time, as coloured bands in a lane per server."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from reports.figures.canvas import (
@@ -10,10 +10,12 @@ from reports.figures.canvas import (
     WindowBound,
     add_caption,
     add_lanes,
+    lanes_height,
     set_time_axis,
     styled_axes,
     time_window_ns,
 )
+from reports.figures.nodes import node_labels, select_nodes
 from reports.figures.shading import legend_on_right, mark_settle_phase
 from reports.recording import recording_of
 from sim.execution.result import Run
@@ -37,21 +39,33 @@ class Band:
 
 
 def state_bands(
-    run: Run, of: str = "role", start: WindowBound = None, end: WindowBound = None, *, ax: "Axes | None" = None
+    run: Run,
+    of: str = "role",
+    start: WindowBound = None,
+    end: WindowBound = None,
+    *,
+    nodes: Sequence[str] = (),
+    ax: "Axes | None" = None,
 ) -> "Axes":
     """Draw the states of all servers. Unless the run was saved with its trace, the first call repeats it.
 
     With `of="role"`, the state is the server's role, such as `leader`. `of` can also name a field of an event, such as
     `Committed.index`. The state is then the last value that the server has emitted since it started. A lane is blank
-    while its node is down.
+    while its node is down. `nodes` selects servers, as in ``["role:veristore"]``.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
-    bands = [band for band in bands_of(run, of) if band.since_ns < end_ns and band.until_ns > begin_ns]
+    names = select_nodes(run, nodes) if nodes else run.servers
+    bands = [
+        band for band in bands_of(run, of) if band.node in names and band.since_ns < end_ns and band.until_ns > begin_ns
+    ]
+    labels = node_labels(run, names)
+    if of == "role" and labels != list(names):  # the labels already show the roles that never move
+        bands = _of_changing_nodes(bands)
     states = [state for state in dict.fromkeys(band.state for band in bands) if state and state != DOWN]
     use_legend = len(states) <= _STATES_MAX
-    with styled_axes(ax, height=1.3 + 0.32 * len(run.servers)) as ax:
+    with styled_axes(ax, height=1.3 + lanes_height(len(names), 0.32)) as ax:
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
-        lane_of = add_lanes(ax, run.servers)
+        lane_of = add_lanes(ax, names, labels)
         for band in bands:
             if band.state in states:
                 style = states.index(band.state) if use_legend else states.index(band.state) % 2
@@ -59,10 +73,21 @@ def state_bands(
         mark_settle_phase(ax, run, begin_ns, end_ns, ns_per_unit)  # the final phase, in which all faults are healed
         if use_legend:
             legend_on_right(ax, _legend(states))
-        add_caption(
-            ax, f"{run.scenario}, seed {run.seed}: {of} of {len(run.servers)} servers; blank: down, or in no state"
-        )
+        add_caption(ax, f"{run.scenario}, seed {run.seed}: {of} of {len(names)} servers; blank: down, or in no state")
     return ax
+
+
+def _of_changing_nodes(bands: list[Band]) -> list[Band]:
+    """Call the state `running` on each node that never has a second one."""
+    states: dict[str, set[str]] = {}
+    for band in bands:
+        states.setdefault(band.node, set()).update({band.state} - {DOWN, ""})
+    return [
+        replace(band, state="running")
+        if band.state != DOWN and len(states[band.node]) <= 1 and "leader" not in band.state
+        else band
+        for band in bands
+    ]
 
 
 def bands_of(run: Run, of: str = "role") -> list[Band]:

@@ -1,14 +1,19 @@
 """Draws the history of client operations, with a lane per client and a bar per operation."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from itertools import count
+from typing import TYPE_CHECKING, NamedTuple
 
+from reports.console import elide_middle
 from reports.figures.canvas import (
     COLOURS,
+    GREY,
     NEAR_BLACK,
     WindowBound,
     add_caption,
     add_lanes,
+    lanes_height,
+    note_if_empty,
     set_time_axis,
     styled_axes,
     time_window_ns,
@@ -25,6 +30,9 @@ if TYPE_CHECKING:
 
 HATCHES = ("", "////", "....", "xxxx", "----", "++++")
 _LABELS_MAX = 24
+_LABEL_LENGTH_MAX = 34
+_CHARACTERS_PER_AXIS = 88
+_ROW_INCHES = 0.14
 _RED = "#B00020"
 
 
@@ -49,24 +57,26 @@ def timeline(
     chosen = [op for op in chosen if op.call_ns < end_ns and (op.ret_ns is None or op.ret_ns > begin_ns)]
     names = tuple(name for name in run.clients if any(op.client == name for op in chosen)) or run.clients[:1]
     verbs = {verb: style for style, verb in enumerate(dict.fromkeys(sorted(op.f for op in chosen)))}
-    with styled_axes(ax, height=1.5 + 0.42 * len(names)) as ax:
+    bar_ends_ns = _bar_ends_ns(run)
+    labels = _place_labels(chosen, bar_ends_ns, begin_ns, end_ns, involved) if len(chosen) <= _LABELS_MAX else []
+    rows = 1 + max((label.row for label in labels), default=-1)
+    lane_inches = 0.3 + rows * _ROW_INCHES
+    lanes_inches = len(names) * lane_inches if labels else lanes_height(len(names), lane_inches)
+    with styled_axes(ax, height=1.3 + lanes_inches) as ax:
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
         lane_of = add_lanes(ax, names)
+        bar_height = 0.2 / lane_inches
+        ax.set_ylim(len(names) - 1 + bar_height, bar_height - 1)
         handles = shade_faults(ax, run, begin_ns, end_ns, ns_per_unit)
-        drawn = dict.fromkeys(names, 0)
+        groups: dict[tuple[str, str, str, bool], list[tuple[float, float]]] = {}
         for op in chosen:
-            until_ns = _bar_end_ns(op, run)
-            drawn[op.client] += 1
-            _draw_bar(
-                ax, op, lane_of[op.client], until_ns / ns_per_unit, ns_per_unit, verbs[op.f], involved=op.op in involved
-            )
-            if len(chosen) <= _LABELS_MAX:
-                middle = (op.call_ns + min(until_ns, end_ns)) / 2 / ns_per_unit
-                ax.annotate(
-                    format_op(op), (middle, lane_of[op.client] + (-0.31 if drawn[op.client] % 2 else 0.31)),
-                    ha="center", va="bottom" if drawn[op.client] % 2 else "top", fontsize=7,
-                    color=_RED if op.op in involved else NEAR_BLACK,
-                )  # fmt: skip
+            span = op.call_ns / ns_per_unit, (bar_ends_ns[op.op] - op.call_ns) / ns_per_unit
+            groups.setdefault((op.client, op.f, op.outcome, op.op in involved), []).append(span)
+        for (client, verb, outcome, is_involved), spans in groups.items():
+            _draw_bars(ax, spans, lane_of[client], bar_height, verbs[verb], outcome, involved=is_involved)
+        for label in labels:
+            _draw_label(ax, label, lane_of[label.op.client] - bar_height / 2, ns_per_unit, label.op.op in involved)
+        note_if_empty(ax, not chosen, "no operation in this window")
         legend_on_right(ax, [*_legend(verbs), *handles])
         _add_outcome_caption(ax, run, chosen, involved)
     return ax
@@ -81,31 +91,77 @@ def _window(run: Run, chosen: Sequence[Op], start: WindowBound, end: WindowBound
     return max(0, first - margin), last + margin
 
 
-def _bar_end_ns(op: Op, run: Run) -> int:
+def _bar_ends_ns(run: Run) -> dict[int, int]:
     """End a bar when the operation returns. If it never does, use its client's next call or the run's end."""
-    if op.ret_ns is not None:
-        return op.ret_ns
-    later = [other.call_ns for other in run.history if other.client == op.client and other.op > op.op]
-    return min(later, default=run.virtual_ns)
+    ends_ns, next_calls_ns = {}, dict[str, int]()
+    for op in reversed(list(run.history)):
+        ends_ns[op.op] = next_calls_ns.get(op.client, run.virtual_ns) if op.ret_ns is None else op.ret_ns
+        next_calls_ns[op.client] = op.call_ns
+    return ends_ns
 
 
-def _draw_bar(ax: "Axes", op: Op, lane: int, until: float, ns_per_unit: float, style: int, *, involved: bool) -> None:
-    left, colour = op.call_ns / ns_per_unit, COLOURS[style % len(COLOURS)]
-    edge, line_width = (_RED, 2.0) if involved else (colour, 0.6)
-    ax.barh(
-        lane, until - left, left=left, height=0.5, facecolor=f"{colour}55", edgecolor=edge, linewidth=line_width,
-        hatch=HATCHES[style % len(HATCHES)], linestyle="-" if op.outcome == "ok" else "--", zorder=3 if involved else 2,
+class _Label(NamedTuple):
+    """The text of an operation. It stands `row` lines above the bar, and begins or ends at `at_ns`."""
+
+    op: Op
+    text: str
+    at_ns: int
+    row: int
+    extends_left: bool
+
+
+def _place_labels(
+    ops: Sequence[Op], ends_ns: dict[int, int], begin_ns: int, end_ns: int, involved: set[int]
+) -> list[_Label]:
+    """Put each label into the lowest row of its lane in which it covers no other. Violations get the first choice."""
+    ns_per_character = (end_ns - begin_ns) / _CHARACTERS_PER_AXIS
+    taken: dict[tuple[str, int], list[tuple[float, float]]] = {}
+    labels = []
+    for op in sorted(ops, key=lambda op: (op.op not in involved, -op.call_ns)):
+        text = elide_middle(format_op(op), _LABEL_LENGTH_MAX)
+        width, at_ns = (len(text) + 1) * ns_per_character, max(op.call_ns, begin_ns)
+        if extends_left := at_ns + width > end_ns:
+            at_ns = min(ends_ns[op.op], end_ns)
+        left, right = (at_ns - width, at_ns) if extends_left else (at_ns, at_ns + width)
+        row = next(row for row in count() if all(right <= a or b <= left for a, b in taken.get((op.client, row), ())))
+        taken.setdefault((op.client, row), []).append((left, right))
+        labels.append(_Label(op, text, at_ns, row, extends_left))
+    return labels
+
+
+def _draw_label(ax: "Axes", label: _Label, bar_top: float, ns_per_unit: float, involved: bool) -> None:
+    """A thin line leads from the bar to a label in a higher row."""
+    anchor, rise = (label.at_ns / ns_per_unit, bar_top), 2 + label.row * _ROW_INCHES * 72
+    ax.annotate(
+        label.text, anchor, (-1 if label.extends_left else 1, rise), textcoords="offset points", fontsize=7,
+        ha="right" if label.extends_left else "left", va="bottom", color=_RED if involved else NEAR_BLACK,
+        parse_math=False, zorder=5, bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.7, "pad": 0},
     )  # fmt: skip
-    if op.outcome != "ok":
-        ax.plot(
-            until,
-            lane,
-            marker="x" if op.outcome == "fail" else ">",
-            color=NEAR_BLACK,
-            markersize=5,
-            zorder=4,
-            clip_on=True,
-        )
+    if label.row:
+        line = {"arrowstyle": "-", "color": GREY, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 0}
+        ax.annotate("", anchor, (0, rise + 7), textcoords="offset points", arrowprops=line)
+
+
+def _draw_bars(
+    ax: "Axes",
+    spans: Sequence[tuple[float, float]],
+    lane: int,
+    height: float,
+    style: int,
+    outcome: str,
+    *,
+    involved: bool,
+) -> None:
+    """Draw the (start, length) pairs of one client's operations with the same verb and outcome."""
+    colour = COLOURS[style % len(COLOURS)]
+    ax.broken_barh(
+        spans, (lane - height / 2, height), facecolor=f"{colour}55", edgecolor=_RED if involved else colour,
+        linewidth=2.0 if involved else 0.6, hatch=HATCHES[style % len(HATCHES)],
+        linestyle="-" if outcome == "ok" else "--", zorder=3 if involved else 2,
+    )  # fmt: skip
+    if outcome != "ok":
+        ends = [start + length for start, length in spans]
+        ax.plot(ends, [lane] * len(ends), "x" if outcome == "fail" else ">", color=NEAR_BLACK, markersize=5, zorder=4)
 
 
 def _legend(verbs: dict[str, int]) -> list["Patch"]:

@@ -15,7 +15,7 @@ from reports import figures
 from reports.figures.state_bands import bands_of
 from reports.figures.survival import kaplan_meier
 from reports.recoveries import recoveries
-from sim import run
+from sim import load, run
 from sim.explore.statistics import DetectionTime, survival_curve
 from tests.explore.debugger.stage import LEASE, SEED
 from tests.reports.stage import hunted, stale, storm, swept
@@ -73,9 +73,9 @@ def test_a_figure_draws_on_given_axes_names_its_units_and_counts(name: str) -> N
 def test_bars_of_different_kinds_differ_in_more_than_colour(name: str) -> None:
     ax = EVERY[name](None)
     looks = {
-        (str(patch.get_facecolor()), patch.get_hatch())
-        for patch in ax.patches
-        if np.asarray(patch.get_facecolor())[3] > 0.2
+        (str(bars.get_facecolor()), bars.get_hatch())
+        for bars in (*ax.patches, *ax.collections)
+        if np.ravel(bars.get_facecolor())[3] > 0.2
     }
     hatches = {hatch for _, hatch in looks}
     assert len(hatches) == len(looks) > 1
@@ -83,7 +83,7 @@ def test_bars_of_different_kinds_differ_in_more_than_colour(name: str) -> None:
 
 def test_what_a_violation_rests_on_is_drawn_thick_and_said() -> None:
     ax = figures.timeline(stale())
-    thick = [patch for patch in ax.patches if patch.get_linewidth() > 1.5]
+    thick = [bar for bars in ax.collections if bars.get_linewidth()[0] > 1.5 for bar in bars.get_paths()]
     (failed,) = [one for one in stale().failed if one.check == "linearizable"]
     assert len(thick) == len(failed.involved) > 1
     assert any("involved in the violation" in text.get_text() for text in ax.texts)
@@ -156,3 +156,12 @@ def test_a_message_that_was_sent_before_the_window_and_arrives_in_it_is_drawn() 
     (arrow,) = [text for text in ax.texts if not text.get_text()]
     assert arrow.get_position()[0] == pytest.approx(1590)
     assert any("1 before this window" in text.get_text() for text in ax.texts)
+
+
+def test_a_crash_without_a_restart_lasts_to_the_end_and_has_no_recovery() -> None:
+    scenario = Path(__file__).parents[2] / "scenarios/raft/calm.yaml"
+    crash = "faults=[{at: 300ms, crash: {nodes: n1, restart: never}}]"
+    result = run(load(scenario, (crash, "duration=1s", "settle=500ms")))
+    (bar,) = figures.fault_strip(result).patches
+    assert bar.get_x() + bar.get_width() == pytest.approx(bar.axes.get_xlim()[1])
+    assert recoveries(result) == []
