@@ -29,8 +29,8 @@ def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
         remarks += f"; {failing:,} fail" if failing else ""
         yield "steps", f"{name}: {tried:,} of {len(places):,}{remarks}"
     for name, tally in result.tallies.items():
-        missed = f"; in {tally.missed:,} it found nothing to hit" if tally.missed else ""
-        yield "runs", f"{name}: {tally.tried:,} of {tally.planned:,}{missed}"
+        remarks = f"; in {tally.missed:,} it found nothing to hit" if tally.missed else ""
+        yield "runs", f"{name}: {tally.tried:,} of {tally.planned:,}{remarks}"
     yield from (("not tried", text) for text in result.untried)
     yield from (("note", note) for note in result.notes)
     yield from (("undecided", text) for text in result.undecided[0 if result.new_findings else 1 :])

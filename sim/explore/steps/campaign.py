@@ -185,7 +185,7 @@ class _Campaign:
         scenario, result = self._scenario, self.result
         servers = server_names(scenario)
         self._systems = {node: system for system, nodes in servers.items() for node in nodes}
-        self._systems |= dict.fromkeys(client_names(scenario), "clients")
+        self._systems |= dict.fromkeys((*client_names(scenario), *recorded.clients), "clients")
         self._names = {node: node for node in self._systems}
         self._names |= {nodes[0]: system for system, nodes in servers.items() if len(nodes) == 1}
         self._external, self._stores = frozenset(external_servers(scenario)), _stores_behind_services(scenario)

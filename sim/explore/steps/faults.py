@@ -178,7 +178,8 @@ class StepFaults:
     def _at_message(self, place: Place) -> Iterator[StepFault]:
         step, label = place.step, label_of(place.step)
         sender, receiver = self._names[step.node], self._names[step.peer]
-        hold = {"messages": step.name, "from": step.node, "to": step.peer, "count": 1}
+        source, target = ("clients" if node in self._recorded.own_clients else node for node in (step.node, step.peer))
+        hold = {"messages": step.name, "from": source, "to": target, "count": 1}
         message = f"{label} from {sender} to {receiver}"
         if step.node not in self._spared:
             kill = {"crash": {"nodes": step.node, "disk": "keep"}}

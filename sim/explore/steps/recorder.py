@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
+from sim.faults.byzantine.fields import innermost
 from sim.steps.names import without_ids
 from sim.steps.watcher import Step, watcher_of
 from sim.world.disk.calls import FileCall
@@ -40,7 +41,7 @@ class _ModelObserver:
 
     def schedule(self, pending: PendingMessage) -> int:
         if _runs_a_model(self._world.nodes[pending.source]):
-            kind = pending.kind
+            kind = type(innermost(pending.message)).__name__  # its tag may be an old name
             self._steps.append(Step(self._world.now, "message", pending.source, kind, peer=pending.target, text=kind))
         return pending.delay
 

@@ -24,7 +24,7 @@ from sim.explore.workers.watchdog import OutOfTime, Watchdog
 from sim.explore.workers.worker import RUN_TIMEOUT_S, exclusive_run
 from sim.programs.containers.pins import Pins
 from sim.recorded.footprints import Baseline
-from sim.scenario.deployment import suits_snapshots
+from sim.scenario.deployment import client_names, suits_snapshots
 from sim.steps.watcher import Step
 from sim.world.crash_site import ModelCrash
 from sim.world.garbage import infrequent_gc
@@ -80,6 +80,8 @@ class Outcome:
     steps: tuple[Step, ...] = ()
     calls: tuple[Call, ...] = ()
     clients: tuple[str, ...] = ()
+    own_clients: tuple[str, ...] = ()
+    """The clients that a model has added itself. A scenario cannot name them."""
     timeouts: dict[str, tuple[int, ...]] = field(default_factory=dict)
     """By node, the timeouts that its programs were seen to set."""
     exchanges: tuple[HarEntry, ...] = ()
@@ -213,6 +215,7 @@ def _finish(running: Running, steps: Callable[[], list[Step]] | None) -> Outcome
         steps=tuple(steps()),
         calls=tuple(Call(op.call_ns - run.origin_ns, op.f, op.outcome == "ok") for op in run.history),
         clients=run.clients,
+        own_clients=tuple(name for name in run.clients if name not in client_names(running.scenario)),
         timeouts={name: tuple(sorted(machine.timeouts)) for name, machine in machines.items()},
     )
 

@@ -45,7 +45,7 @@ class LostServer(RealElections):
         yield from super().settings()
         yield "recovery.with_majority", True
 
-    def load(self, _: WorkloadEntry, __: int, ___: int) -> dict[str, object]:
+    def load(self, entry: WorkloadEntry, _: int, __: int) -> dict[str, object]:  # noqa: ARG002
         return {}
 
     def next_episode(self) -> None:

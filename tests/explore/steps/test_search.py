@@ -13,6 +13,7 @@ from sim.explore.steps import campaign, trials
 from sim.explore.steps.campaign import step_test
 from sim.explore.steps.fault_free import fault_free
 from sim.explore.steps.result import StepTest
+from sim.scenario.loader import load_text
 from tests.programs.linux.running import needs_linux
 
 pytestmark = [pytest.mark.slow, needs_linux]
@@ -122,6 +123,13 @@ def test_the_steps_of_a_model_are_its_messages_and_disk_writes():
     assert {place.step.kind for place in result.places} == {"message", "write"}
     assert result.ok, result
     assert not any(tally.missed for tally in result.tallies.values())
+
+
+def test_clients_that_a_model_adds_itself_have_steps():
+    system = {"model": "llm_cache", "nodes": 4, "parameters": {"traffic": {"clients": 1}}}
+    scenario = {"version": 3, "name": "cache", "duration": "62s", "settle": "60s", "systems": {"s": system}}
+    result = step_test(load_text(json.dumps(scenario), "cache.yaml"), StepTest(faults=("lost-request",)))
+    assert any(place.step.node == "users-1" and place.was_hit for place in result.places), result
 
 
 def test_recording_steps_changes_no_run():
