@@ -7,6 +7,7 @@ from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.execution.result import Exposure
 from sim.faults.kinds import kinds_of
+from sim.faults.stall import Stall
 from sim.scenario.fault_injector import Fired
 from sim.scenario.roles import roles_of
 from sim.scenario.schema import Scenario
@@ -36,10 +37,15 @@ class FaultExposure:
         jobs = [name for name, role in self._roles.items() if role == "job"]
         self._work = watch.conclude(jobs, unobserved)
         self._faults = [
-            (fault, span, self._work.nodes_met(span, world.now)) for fault, span in zip(fired, spans, strict=True)
+            (fault, span, self._nodes_met(fault, span)) for fault, span in zip(fired, spans, strict=True)
         ]
         first_ns = min((span.since_ns for span in spans), default=world.origin)
         self._ended = [name for name in jobs if not watch.ran_after(name, first_ns)]
+
+    def _nodes_met(self, fault: Fired, span: FaultSpan) -> set[str]:
+        """A `stall` has not tested a node on which no thread stalled, such as one with a single thread."""
+        met = self._work.nodes_met(span, self._world.now)
+        return met & fault.acted_on if isinstance(fault.fault, Stall) else met
 
     def by_system(self) -> tuple[Exposure, ...]:
         """Return a row for each system, and one for the clients if a fault has hit them alone."""

@@ -19,6 +19,7 @@ from sim.faults import (
     rollback,
     schedule,
     services,
+    stall,
     straggle,
 )
 from sim.faults.fault import FAULTS, Fault, FaultContext, Heal
@@ -44,6 +45,7 @@ __all__ = [
     "rollback",
     "schedule",
     "services",
+    "stall",
     "straggle",
 ]
 

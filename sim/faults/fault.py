@@ -59,6 +59,10 @@ class FaultContext:
         """The result of each `resolve`, in order."""
         self.action_counts: dict[str, int] = {}
         """How often each part of an ongoing fault, such as a Byzantine behaviour, has acted."""
+        self.acted_on: set[str] = set()
+        """The nodes on which such a fault has acted, if it keeps track of them."""
+        self.replay: Callable[[], Fault] | None = None
+        """For a fault that keeps drawing while it lasts: returns a form that lists what it has drawn so far."""
         self.heal_early: Heal | None = None
         """A function that heals the fault early and records the healing. It is None until the fault is injected."""
 

@@ -71,6 +71,17 @@ class SystemCall(Event):
     line: str
 
 
+class Stalled(Event):
+    """The fault `stall` has stopped a thread. `place` is a system call, or the file offset of an atomic instruction."""
+
+    triggers_aim = False
+
+    thread: int
+    function: str
+    place: str
+    duration_ns: int
+
+
 class Asserted(Event):
     """An assertion of an Antithesis SDK. `kind` is "always" or "sometimes". `holds` is None if it is only declared."""
 

@@ -56,6 +56,8 @@ class Fired:
     impact: Impact | None = None
     fitted_ns: int | None = None
     """The duration, if `aim.outlast` has chosen it."""
+    acted_on: set[str] = field(default_factory=set)
+    replay: Callable[[], Fault] | None = None
 
 
 @dataclass(frozen=True)
@@ -228,6 +230,8 @@ class FaultInjector:
             fault=resolved,
             action_counts=context.action_counts,
             impact=context.impact,
+            acted_on=context.acted_on,
+            replay=context.replay,
         )
         self.fired.append(fired)
         world.record_fault(planned.id, "inject", kind, context.targets)
@@ -330,9 +334,10 @@ def _as_fired(planned: PlannedFault, fired: list[Fired], used_times: list[int | 
     if len(fired) != 1 or planned.times > 1:
         return planned
     at = fired[0].inject_ns - origin
+    fault = fired[0].fault if fired[0].replay is None else fired[0].replay()
     if planned.at_ns is None or at == planned.at_ns:
-        return replace(planned, fault=fired[0].fault)
+        return replace(planned, fault=fault)
     is_alone = used_times.count(at) == 1
     span = planned.for_ns if (fitted := fired[0].fitted_ns) is None else Range(fitted, fitted)
-    timed = replace(planned, fault=fired[0].fault, at_ns=at, for_ns=span, if_none="skip", aim=None)
+    timed = replace(planned, fault=fault, at_ns=at, for_ns=span, if_none="skip", aim=None)
     return timed if is_alone else planned

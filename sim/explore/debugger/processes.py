@@ -152,6 +152,8 @@ def _state(thread: "Thread") -> str:
         return "is ready to run"
     if getattr(thread.call, "__name__", "") == "spin":
         return "spins"
+    if thread.kernel.staller is not None and thread in thread.kernel.staller.stalled:
+        return "is stalled"
     awaited = list(dict.fromkeys(_awaited(thread)))
     more = f" and {len(awaited) - _FILES_MAX} more" if len(awaited) > _FILES_MAX else ""
     has_timeout = _deadline_of(thread) is not None

@@ -119,11 +119,14 @@ class NodeClock:
         """Run nothing after the current call until the simulation has reached its time. A crash can land here."""
         self.page[_LIMIT] = self.page[_NOW]
 
-    def call_at(self, deadline: int, callback: Callable[[], None], *, realtime: bool = False) -> Alarm:
+    def call_at(
+        self, deadline: int, callback: Callable[[], None], *, realtime: bool = False, may_be_timeout: bool = True
+    ) -> Alarm:
         alarm = Alarm(callback, realtime)
         self._serial += 1
         due = deadline - realtime * self.page[_REALTIME]
-        note_wait(self.timeouts, due - self.page[_NOW])
+        if may_be_timeout:
+            note_wait(self.timeouts, due - self.page[_NOW])
         heapq.heappush(self._alarms, (due, self._serial, alarm))
         return alarm
 

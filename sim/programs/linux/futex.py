@@ -85,6 +85,7 @@ def _wait(
 def _sleep(thread: Thread, key: Key, bits: int, deadline: int | None, realtime: bool, on_signal: int) -> Blocking[int]:
     thread.futex = key
     thread.futex_bits = bits
+    thread.waits_since_ns = thread.kernel.machine.world.now if deadline is None else None
     thread.kernel.futexes.setdefault(key, {})[thread] = None
     try:
         while thread.futex is not None:

@@ -9,7 +9,7 @@ import os
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from errno import ENOSYS, errorcode
-from signal import SIGKILL
+from signal import SIGKILL, SIGSEGV
 from struct import Struct
 from types import GeneratorType
 from typing import Protocol
@@ -45,9 +45,9 @@ from sim.programs.linux.net.inet import InetSocket
 from sim.programs.linux.net.unix import UnixSocket
 from sim.programs.linux.real_files import RealFiles
 from sim.programs.linux.spinning import Spinners
+from sim.programs.linux.stalls import Staller
 from sim.programs.linux.tasks import Process, Thread, WaitQueue
 from sim.programs.linux.x86_64.abi import CALL_NAMES, CALL_NUMBERS
-from sim.programs.linux.x86_64.cycles import Cycle
 from sim.programs.linux.x86_64.tracee import GONE, INTERRUPTED, RDTSC, RDTSCP, Launcher, lacks_features
 from sim.programs.linux.x86_64.traps import draws_random_numbers
 from sim.programs.machine.machine import Machine
@@ -107,6 +107,8 @@ class LinuxKernel:
     is_container = False
     credentials = ORDINARY
     """Those of the processes that the simulator starts."""
+    staller: Staller | None = None
+    """It is set while the fault `stall` lasts."""
 
     def __init__(self, observer: Observer, machine: Machine, host: str, stream: Stream, *, cpus: int, strace: bool):
         self._launcher = Launcher()
@@ -193,7 +195,7 @@ class LinuxKernel:
         )
 
     def look_for_generated_code(self, process: Process) -> None:
-        if any(map(draws_random_numbers, process.real.generated_code())):
+        if any(draws_random_numbers(code) for _, code in process.real.generated_code()):
             self.note(
                 f"generated code of {process.executable}",
                 f"{os.path.basename(process.executable)} has generated code with rdrand, rdseed or rdpid, where they "
@@ -318,7 +320,9 @@ class LinuxKernel:
 
     def _next_call(self, thread: Thread) -> int | None:
         """Run the thread to its next stop. Returns the call's result, or None if it blocks or made no call."""
-        real = thread.real
+        real, staller = thread.real, self.staller
+        if staller is not None:
+            staller.before_resume(thread)
         number = real.resume(real.address)
         if number < 0:
             number = self._await_call(thread, number)
@@ -328,6 +332,8 @@ class LinuxKernel:
         handler = HANDLERS.get(number)
         if handler is None:  # a call without a name is newer than our kernel
             raise Unsupported(CALL_NAMES[number], ENOSYS) if number in CALL_NAMES else Errno(ENOSYS)
+        if staller is not None and staller.before_call(thread, handler):
+            return None
         result = handler.function(thread, *handler.unpack(real.arguments))
         if type(result) is GeneratorType:
             thread.call = result
@@ -337,13 +343,19 @@ class LinuxKernel:
     def _await_call(self, thread: Thread, stop: int) -> int:
         """Handle a stop that is no call. Returns the number of a call that came after all, or else a negative one."""
         real = thread.real
-        stop = real.past_mappings(stop)
-        if stop == INTERRUPTED:
-            found = self._spinners.await_stop(thread)
-            if isinstance(found, Cycle):
-                thread.call = self._spinners.spin(thread, found)
+        while True:
+            stop = real.past_mappings(stop)
+            if stop == INTERRUPTED:
+                found = self._spinners.await_stop(thread)
+                if not isinstance(found, int):
+                    thread.call = found
+                    return stop
+                stop = found
+            if stop != -SIGSEGV or not self._passes_breakpoint(thread):
+                break
+            if thread.call is not None:
                 return stop
-            stop = found
+            stop = real.resume(real.address)
         if stop == GONE:
             name = os.path.basename(thread.process.executable)
             raise Stuck(
@@ -356,6 +368,15 @@ class LinuxKernel:
         elif stop < 0 and not real.pass_trap(self._entropy.word):
             signals.raise_fault(thread, -stop)
         return stop
+
+    def _passes_breakpoint(self, thread: Thread) -> bool:
+        """Handle a breakpoint, at which the thread may stall. Returns False at any other fault."""
+        breakpoints, memory, address = thread.process.space.breakpoints, thread.real.memory, thread.real.register("rip")
+        if not breakpoints.lift(memory, address):
+            return bool(breakpoints.instructions) and breakpoints.repair_copy(memory, address)
+        if self.staller is not None:
+            self.staller.on_breakpoint(thread, address)
+        return True
 
     def _report_call(self, thread: Thread, result: int) -> None:
         assert self._strings is not None

@@ -1,12 +1,15 @@
 """The machine under a Linux program."""
 
 import hashlib
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from sim.faults.stall import StallOrder
 from sim.programs.events import Executed, SystemCalls
 from sim.programs.linux.fs.layer_fs import Lower
 from sim.programs.linux.fs.vfs import Attributes
 from sim.programs.linux.kernel import LinuxKernel
+from sim.programs.linux.stalls import DrawingStaller, ListedStaller, Staller
 from sim.programs.machine.addresses import Address
 from sim.programs.machine.machine import Machine
 
@@ -29,6 +32,7 @@ class LinuxMachine(Machine):
         self.executed: set[Executed] = set()
         self.kernel: LinuxKernel | None = None
         self.has_connected = False
+        self._staller: Staller | None = None
         self._call_count, self._digest = 0, b""
         self.world.before_fingerprint.append(self._record_calls)
 
@@ -36,6 +40,29 @@ class LinuxMachine(Machine):
         """Add the calls of the previous incarnation to the digest, and begin those of the next."""
         self._call_count, self._digest = self._calls_so_far()
         self.kernel, kernel.clock.timeouts = kernel, self.timeouts
+        kernel.staller = self._staller
+
+    @property
+    def is_stalling(self) -> bool:
+        return self._staller is not None
+
+    def begin_stalls(self, order: StallOrder) -> Callable[[], None]:
+        """Stall threads, also those of later incarnations, until the returned function is called."""
+        staller = (DrawingStaller if order.listed is None else ListedStaller)(self.node, order)
+        self._use_staller(staller)
+
+        def end() -> None:
+            self._use_staller(None)
+            staller.end()
+            if staller.stalled and self.kernel is not None:
+                self.kernel.observer.on_runnable()
+
+        return end
+
+    def _use_staller(self, staller: Staller | None) -> None:
+        self._staller = staller
+        if self.kernel is not None:
+            self.kernel.staller = staller
 
     def _calls_so_far(self) -> tuple[int, bytes]:
         if self.kernel is None:

@@ -11,6 +11,7 @@ from sim.programs.abi.net import Ucred
 from sim.programs.linux.calls import Blocking, Errno, Int, Unsupported, always, system_call
 from sim.programs.linux.descriptors import Zero
 from sim.programs.linux.fs.vfs import Regular
+from sim.programs.linux.mapped_code import CodeMapping
 from sim.programs.linux.tasks import SharedMapping, Thread
 from sim.programs.linux.x86_64.abi import PAGE
 from sim.programs.linux.x86_64.tracee import HUGE_PAGE, MAP_FIXED_NOREPLACE, RESERVED_BYTES_MAX, Tracee
@@ -52,7 +53,10 @@ def sys_mmap(thread: Thread, address: int, size: int, protection: Int, flags: In
         start = thread.real.map_file(real_fd, address, size, protection, flags, offset)
         if protection & PROT_EXEC and not shared and not thread.real.set_traps(real_fd, start, size, offset):
             thread.kernel.note_missed_traps(file.path)
-    return _record(thread, start, size, node if shared else None, offset)
+    _record(thread, start, size, node if shared else None, offset)
+    if protection & PROT_EXEC and not shared:
+        thread.process.space.code.add(CodeMapping(start, start + size, offset, file.path, node))
+    return start
 
 
 @system_call
@@ -97,6 +101,8 @@ def _record(thread: Thread, start: int, size: int, backing: object, offset: int 
     space = thread.process.space
     end = start + -(-size // PAGE) * PAGE
     space.shared = [old for old in space.shared if not (start <= old.start and old.end <= end)]
+    if space.code.remove(start, end):
+        space.breakpoints.forget(start, end)
     if backing is not None:
         space.shared.append(SharedMapping(start, end, backing, offset))
     return start

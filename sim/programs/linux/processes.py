@@ -18,6 +18,7 @@ from sim.programs.linux import futex, identity, semaphores, signals
 from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, Unsupported, check_flags, system_call
 from sim.programs.linux.fs import vfs
 from sim.programs.linux.fs.host_fs import host_node
+from sim.programs.linux.mapped_code import CodeMapping
 from sim.programs.linux.tasks import INIT, NAME_SIZE, AddressSpace, Process, Thread, wake_all
 from sim.programs.linux.x86_64 import layout, loader
 from sim.programs.linux.x86_64.abi import Sigaction
@@ -194,6 +195,10 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
     process.arguments = tuple(arguments)
     process.environment = tuple(environment)
     process.space = AddressSpace()
+    for span in program.code_spans():
+        process.space.code.add(CodeMapping(*span, executable, binary))
+    for span in interpreter.code_spans() if interpreter else ():
+        process.space.code.add(CodeMapping(*span, program.interpreter, found))
     process.has_executed = True
     thread.name = os.fsencode(os.path.basename(path))[: NAME_SIZE - 1]
     ignored = Sigaction(signals.SIG_IGN)

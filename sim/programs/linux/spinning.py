@@ -45,8 +45,8 @@ class Spinners:
         if self.has_progressed:
             wake_all(other for other in self.waiting if other is not thread)
 
-    def await_stop(self, thread: Thread) -> int | Cycle:
-        """Wait for a thread that has been computing for a while. Returns its next stop, or the loop that it is in."""
+    def await_stop(self, thread: Thread) -> int | Blocking[None]:
+        """Wait for a thread that has been computing for a while. Returns its next stop, or its sleep if it spins."""
         real = thread.real
         began = real.cpu_ns()
         next_look = self._first_look
@@ -62,7 +62,9 @@ class Spinners:
             if cycle is not None:
                 real.watch_closely()
                 self._first_look = _FIRST_LOOK_MIN
-                return cycle
+                return self.spin(thread, cycle)
+            if spent >= COMPUTING_MAX:
+                return self._await_stalled_threads(thread)
             stop = real.past_mappings(real.resume(real.address))
             self._first_look = min(next_look, _FIRST_LOOK_MAX)
         return stop
@@ -80,12 +82,31 @@ class Spinners:
                     f"{_describe(thread)} counts the rounds of a loop that waits without a system call; "
                     "the count depends on the real machine, so this run may not repeat",
                 )
-        if cycle is None and is_overdue:
+        staller = self._kernel.staller
+        if cycle is None and is_overdue and not (staller and staller.stalled):
             raise Stuck(
                 f"{_describe(thread)} has computed for {COMPUTING_MAX / SECOND:g} s without a system call, and no "
                 "other thread runs meanwhile; a loop that waits must sleep, yield or read the clock"
             )
         return cycle
+
+    def _await_stalled_threads(self, thread: Thread) -> Blocking[None]:
+        """A loop that cannot be proved to spin may still wait for a stalled thread, which is not the program's fault."""
+        kernel = self._kernel
+        kernel.note(
+            f"spin beside a stall in {thread.process.executable}",
+            f"{_describe(thread)} computed without a system call while another thread was stalled, and was stopped at "
+            "a place that depends on the real machine, so this run may not repeat",
+        )
+        while kernel.staller is not None and kernel.staller.stalled:
+            yield from thread.block(deadline=kernel.clock.now + _ACCOUNTING_PERIOD, on_signal=None)
+
+    def _lift_breakpoints(self, thread: Thread, cycle: Cycle) -> None:
+        """A breakpoint that was set while the thread slept must not end its spin."""
+        breakpoints, staller = thread.process.space.breakpoints, self._kernel.staller
+        for state in cycle.states if breakpoints.are_set else ():
+            if breakpoints.lift(thread.real.memory, state.address) and staller is not None:
+                staller.on_spin(thread, state.address)
 
     def spin(self, thread: Thread, cycle: Cycle) -> Blocking[None]:
         """Sleep until the loop takes another course or a signal comes. The time counts as processor time.
@@ -109,7 +130,10 @@ class Spinners:
                 slept_at = clock.now
                 yield from thread.block(self.waiting, deadline=slept_at + _ACCOUNTING_PERIOD, on_signal=None)
                 thread.charge(clock.now - slept_at)
-                if thread.ended or not cycle.repeats(thread.real):
+                if thread.ended:
+                    break
+                self._lift_breakpoints(thread, cycle)
+                if not cycle.repeats(thread.real):
                     break
                 cycle = cycle.move_on(thread.real, self._stream.below(len(cycle.states)))
                 self.has_progressed = False

@@ -12,7 +12,9 @@ from sim.programs.abi.signals import Siginfo
 from sim.programs.abi.structure import Loadable, Structure
 from sim.programs.linux.calls import Blocking, Errno, T
 from sim.programs.linux.credentials import Credentials
+from sim.programs.linux.mapped_code import MappedCode
 from sim.programs.linux.x86_64.abi import Sigaction
+from sim.programs.linux.x86_64.breakpoints import Breakpoints
 from sim.programs.linux.x86_64.tracee import Tracee
 from sim.world.units import MS
 
@@ -62,6 +64,11 @@ class AddressSpace:
     shared: list[SharedMapping] = field(default_factory=list)
     """Latest last."""
     aio_contexts: dict[int, "Context"] = field(default_factory=dict)
+    code: MappedCode = field(default_factory=MappedCode)
+    breakpoints: Breakpoints = field(default_factory=Breakpoints)
+
+    def forked(self) -> "AddressSpace":
+        return AddressSpace(list(self.shared), {}, MappedCode(self.code.mappings), self.breakpoints.copy())
 
 
 class Process:
@@ -129,7 +136,7 @@ class Process:
         self.environment = parent.environment
         self.auxiliary_vector = parent.auxiliary_vector
         self.actions = dict(parent.actions)
-        self.space = AddressSpace(list(parent.space.shared))
+        self.space = parent.space.forked()
         self.files = dict(parent.files)
         self.close_on_exec = set(parent.close_on_exec)
         for file in self.files.values():
@@ -201,6 +208,8 @@ class Thread:
         self.clear_tid = self.robust_list = 0
         self.futex: tuple[object, int] | None = None
         self.futex_bits = 0
+        self.waits_since_ns: int | None = None
+        """The world's time at which its latest wait for a futex or a file lock began, or None if that has a timeout."""
         self.inheriting_lock = 0
         """The address of the futex with priority inheritance that the thread waits for."""
         self.lock_holder: object = None

@@ -24,7 +24,7 @@ def _acquire(thread: Thread, fd: int, lock: Lock, *, wait: bool) -> Blocking[int
             raise Errno(EAGAIN)
         if isinstance(lock.owner, Process) and _waits_for(held.owner, lock.owner):
             raise Errno(EDEADLK)
-        thread.lock_holder = held.owner
+        thread.lock_holder, thread.waits_since_ns = held.owner, thread.kernel.machine.world.now
         try:
             yield from thread.block(node.lock_waiters, on_signal=ERESTARTSYS)
         finally:

@@ -6,6 +6,7 @@ from struct import Struct
 
 from sim.programs.abi.elf import PF_X, PT_LOAD, ElfHeader, ProgramHeader, SectionHeader, Symbol
 from sim.programs.abi.structure import UINT
+from sim.programs.linux.x86_64.call_frames import NumberReader
 
 _SHF_EXECINSTR = 4
 _STT_FUNC = 2
@@ -13,6 +14,8 @@ _FRAME_DESCRIPTION = Struct("<IIiI")  # of .eh_frame: length, distance to its CI
 _GO_MAGIC = (0xFFFF_FFF0, 0xFFFF_FFF1)  # from Go 1.18 on
 _GO_HEADER = Struct("<I4xQ8xQQ24xQ")  # runtime.pcHeader: magic, nfunc, textStart, funcnameOffset, pclnOffset
 _GO_FUNCTION = Struct("<II")  # runtime.functab: entryoff, funcoff; runtime._func begins with entryOff, nameOff
+_GO_LINE_TABLES = Struct("<40xQQQ")  # runtime.pcHeader: cuOffset, filetabOffset, pctabOffset
+_GO_FUNCTION_LINES = Struct("<20xII4xI")  # runtime._func: pcfile, pcln, cuOffset
 _GO_MODULE = Struct("<176xQ")  # runtime.moduledata: text
 
 
@@ -49,7 +52,7 @@ class Binary:
 
     def functions(self) -> Iterator[range]:
         """Yield what the unwind tables, Go's table and the symbols call a function. One may come several times."""
-        yield from self._unwound_functions()
+        yield from (span for _, span in self.unwound_functions())
         yield from (span for _, span in self._go_functions())
         yield from (self._span(one.st_value, one.st_size) for one in self._symbols() if one.st_info & 15 == _STT_FUNC)
 
@@ -57,13 +60,54 @@ class Binary:
         size = len(name) + 1
         return next((span for at, span in self._go_functions() if self._data[at : at + size] == name + b"\0"), range(0))
 
-    def _unwound_functions(self) -> Iterator[range]:
+    def go_functions(self) -> Iterator[tuple[bytes, range]]:
+        return ((self._string(at), span) for at, span in self._go_functions())
+
+    def symbols(self) -> Iterator[tuple[bytes, range]]:
+        """Yield the name and the code of each function in the symbol table."""
+        names = self._sections.get(b".strtab" if b".symtab" in self._sections else b".dynstr")
+        for symbol in self._symbols():
+            if names is not None and symbol.st_info & 15 == _STT_FUNC:
+                yield self._string(names.sh_offset + symbol.st_name), self._span(symbol.st_value, symbol.st_size)
+
+    def address_of(self, offset: int) -> int:
+        """Return the address that the file's debug information has for a place in its code."""
+        holders = (segment for segment in self._segments if 0 <= offset - segment.p_offset < segment.p_filesz)
+        return next((segment.p_vaddr + offset - segment.p_offset for segment in holders), 0)
+
+    def unwind_tables(self) -> bytes:
+        section = self._sections.get(b".eh_frame")
+        return b"" if section is None else self._data[section.sh_offset : section.sh_offset + section.sh_size]
+
+    def go_line(self, offset: int) -> tuple[str, int]:
+        """Return the file and line of Go code. For code that was inlined from another file, return those of the call."""
+        start = self._sections[b".gopclntab"].sh_offset
+        units, files, values = (start + at for at in _GO_LINE_TABLES.unpack_from(self._data, start))
+        description, span = next((at, span) for at, _, span in self._go_descriptions() if offset in span)
+        file_table, line_table, unit = _GO_FUNCTION_LINES.unpack_from(self._data, description)
+        spans = [entry for entry in self._go_values(values + file_table) if entry[0] <= offset - span.start]
+        own_file = spans[0][2]
+        distance = min(offset - span.start, max(end for _, end, file in spans if file == own_file) - 1)
+        line = next(value for _, end, value in self._go_values(values + line_table) if distance < end)
+        name = self._string(files + UINT.unpack(self._data, units + UINT.size * (unit + own_file)))
+        return name.decode(errors="replace"), line
+
+    def _go_values(self, at: int) -> Iterator[tuple[int, int, int]]:
+        """Yield (start, end, value) from a table of runtime.pcvalue. The positions count from the function's entry."""
+        reader, end, value = NumberReader(self._data, at), 0, -1
+        while (change := reader.unsigned()) or not end:
+            value += -(change & 1) ^ change >> 1
+            start, end = end, end + reader.unsigned()
+            yield start, end, value
+
+    def unwound_functions(self) -> Iterator[tuple[int, range]]:
+        """Yield the place of each description in `unwind_tables`, and that of its code."""
         section = self._sections.get(b".eh_frame")
         at = 0
         while section is not None and at + _FRAME_DESCRIPTION.size <= section.sh_size:
             length, is_description, distance, size = _FRAME_DESCRIPTION.unpack_from(self._data, section.sh_offset + at)
             if is_description:
-                yield self._span(section.sh_addr + at + 2 * UINT.size + distance, size)
+                yield at, self._span(section.sh_addr + at + 2 * UINT.size + distance, size)
             at += UINT.size + length
 
     def _symbols(self) -> Iterator[Symbol]:
@@ -72,6 +116,9 @@ class Binary:
 
     def _go_functions(self) -> Iterator[tuple[int, range]]:
         """Yield the place of each function's name, and that of its code."""
+        return ((name, span) for _, name, span in self._go_descriptions())
+
+    def _go_descriptions(self) -> Iterator[tuple[int, int, range]]:
         section = self._sections.get(b".gopclntab")
         if section is None or b".text" not in self._sections:
             return
@@ -84,7 +131,7 @@ class Binary:
             start, description = _GO_FUNCTION.unpack_from(self._data, at)
             end, _ = _GO_FUNCTION.unpack_from(self._data, at + _GO_FUNCTION.size)
             _, name = _GO_FUNCTION.unpack_from(self._data, table + description)
-            yield section.sh_offset + names + name, self._span(text + start, end - start)
+            yield table + description, section.sh_offset + names + name, self._span(text + start, end - start)
 
     def _go_text_start(self) -> int:
         """From Go 1.26 on, only runtime.moduledata has this address."""

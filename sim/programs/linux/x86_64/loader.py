@@ -96,6 +96,11 @@ class Executable:
         holders = (one for one in self._segments if 0 <= offset - one.p_offset < one.p_filesz)
         return self.bias + next((one.p_vaddr + offset - one.p_offset for one in holders), 0)
 
+    def code_spans(self) -> list[tuple[int, int, int]]:
+        """Return the start and end address and the file offset of each executable segment."""
+        starts = ((self.bias + segment.p_vaddr, segment) for segment in self._segments if segment.p_flags & PF_X)
+        return [(start, start + segment.p_filesz, segment.p_offset) for start, segment in starts]
+
     def map(self, real: Tracee) -> bool:
         """Map the segments. Returns False if the real machine may show through their code."""
         has_all_traps = True

@@ -387,15 +387,16 @@ class Tracee:
                 self.memory.write(start + place - offset, patch)
         return traps.is_complete
 
-    def generated_code(self) -> Iterator[bytes]:
-        """Yield the parts of the anonymous executable memory that have been touched."""
+    def generated_code(self) -> Iterator[tuple[int, bytes]]:
+        """Yield the parts of the anonymous executable memory that have been touched, each with its address."""
         for span, permissions, _, _, inode, *name in self.mappings():
             if "x" in permissions and inode == "0" and not name and (addresses := _addresses(span)).start != VDSO:
                 with open(f"/proc/{self.pid}/pagemap", "rb", buffering=0) as file:
                     pages = pread(file.fileno(), len(addresses) // PAGE * 8, addresses.start // PAGE * 8)
                 for run in _PAGES_IN_USE.finditer(pages[7::8]):
+                    start = addresses.start + run.start() * PAGE
                     with suppress(Errno):
-                        yield self.memory.read_some(addresses.start + run.start() * PAGE, len(run[0]) * PAGE)
+                        yield start, self.memory.read_some(start, len(run[0]) * PAGE)
 
     def is_shared(self, address: int) -> bool:
         return any(address in _addresses(span) and "s" in permissions for span, permissions, *_ in self.mappings())
