@@ -29,6 +29,10 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         _show_attribution(out, explanation.attribution, explanation.origin_ns)
     elif explanation.trials is not None:
         _show_trials(out, explanation.trials, explanation.origin_ns)
+    if explanation.stalls:
+        out.print(Text("  the stalls that matter, in a run that has no others", "bold"))
+    for sentence in explanation.stalls:
+        out.print(Text(f"    {escape_invisible(sentence)}"), soft_wrap=True)
     if not explanation.verdict.is_of("verify") or explanation.findings is None:  # no record leads to an assertion
         out.print(f"  how it came about ({len(explanation.causal_trace)} of {explanation.events:,} events)")
         _show_causal_trace(out, explanation)
@@ -43,7 +47,7 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         for line in explanation.log:
             out.print(Text(f"  {escape_invisible(str(line))}"), no_wrap=True, overflow="ellipsis")
     out.print(Text.assemble(("FAIL", "bold red"), f"  {explanation.verdict.detail}"))
-    for text in explanation.verdict.because if explanation.verdict.is_of("verify") else ():
+    for text in explanation.verdict.because if any(map(explanation.verdict.is_of, ("verify", "deadlock"))) else ():
         out.print(Text(f"      {escape_invisible(text)}"))
 
 

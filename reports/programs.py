@@ -4,10 +4,10 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 
 from sim.explore.debugger.findings import Findings
 from sim.explore.debugger.processes import ProcessView, ThreadView
-from sim.explore.debugger.unwinding import in_brief
 from sim.explore.fault_words import describe_fired
 from sim.explore.traffic.connections import Connection, Exchange
 from sim.explore.traffic.story import Sighting, Story
+from sim.programs.linux.unwinding import in_brief
 from sim.world.units import format_count, format_ns
 
 _LINES_MAX = 80

@@ -5,6 +5,7 @@ from rich.text import Text
 
 from sim.explore.regression_files import SavedFiles, scenario_text, with_name_and_seed
 from sim.explore.shrunk import Shrunk
+from sim.output.visible import escape_invisible
 from sim.scenario.yaml_writer import one_line_yaml
 from sim.world.units import format_count
 
@@ -59,6 +60,8 @@ def _show_needed(out: Console, result: Shrunk) -> None:
     for index, fault in enumerate(result.needed):
         note = f"  ({notes[index]})" if index in notes else ""
         out.print(Text(f"              {one_line_yaml(fault)}{note}"))
+    for sentence in () if result.interrupted else result.stalls:
+        out.print(Text(f"  stall       {escape_invisible(sentence)}"), soft_wrap=True)
     if remaining and result.network_description:
         out.print(Text(f"  and         {result.network_description}"))
 

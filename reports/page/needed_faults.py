@@ -1,5 +1,6 @@
 """Converts the result of `sim explain` for a run's HTML page, which highlights the faults that caused a violation."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from reports.page.text import escape_and_truncate
@@ -22,7 +23,8 @@ class NeededFaults:
     sentence: str = ""
 
 
-def needed_faults_of(attribution: Attribution, origin_ns: int = 0) -> NeededFaults:
+def needed_faults_of(attribution: Attribution, origin_ns: int = 0, stalls: Sequence[str] = ()) -> NeededFaults:
+    """`stalls` are the sentences of `Explanation.stalls`."""
     needed, contributing = list(attribution.needed), [] if attribution.sufficient else list(attribution.contributing)
     faults = [describe_fault(fault, origin_ns) for fault in (*needed, *contributing)] or [
         "no fault" if attribution.network_description else "no fault at all"
@@ -37,6 +39,8 @@ def needed_faults_of(attribution: Attribution, origin_ns: int = 0) -> NeededFaul
     )
     irrelevant = f"; {len(attribution.irrelevant)} other faults change nothing" if attribution.irrelevant else ""
     sentence = escape_and_truncate(f"It needs {requirements}{alternatives}{irrelevant}.", 900)
+    if stalls:
+        sentence += escape_and_truncate(f" In a run with no other stalls, {'; '.join(stalls)}.", 1500)
     return NeededFaults(
         known=True,
         needed=_ids(needed),

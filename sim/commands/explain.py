@@ -126,6 +126,7 @@ def _as_json(explanation: Explanation) -> output.Explain:
         "lead": explanation.layer_summary,
         "events": explanation.events,
         "fork": None if comparison is None else _comparison_as_json(comparison),
+        "stalls": list(explanation.stalls),
         "so_far": msgspec.to_builtins(explanation.trials),
         "programs": None if explanation.findings is None else _findings_as_json(explanation.findings),
     }

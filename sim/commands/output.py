@@ -350,6 +350,7 @@ class Explain(TypedDict):
     lead: str
     events: int
     fork: dict[str, Any] | None
+    stalls: NotRequired[list[str]]  # a sentence on each stall that the failure needs
     state: NotRequired[list[StateStep]]  # the steps that last changed the fields of the guilty node
     so_far: NotRequired[dict[str, Any] | None]  # if the budget ran out: the needed, removable and undecided faults
     programs: NotRequired[dict[str, Any] | None]  # the story of a value, and what the processes wait for

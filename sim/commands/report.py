@@ -81,7 +81,11 @@ def _needed_faults(name: str, recording: Recording) -> NeededFaults:
     except (NothingToShrink, NotReproducible) as error:
         raise UsageError(str(error), status.CRASHED) from None
     attribution = explanation.attribution
-    return NeededFaults() if attribution is None else needed_faults_of(attribution, explanation.origin_ns)
+    return (
+        NeededFaults()
+        if attribution is None
+        else needed_faults_of(attribution, explanation.origin_ns, explanation.stalls)
+    )
 
 
 def _first_bytes(path: Path) -> bytes:

@@ -36,9 +36,7 @@ class FaultExposure:
         self._world, self._scenario, self._roles = world, scenario, roles_of(scenario)
         jobs = [name for name, role in self._roles.items() if role == "job"]
         self._work = watch.conclude(jobs, unobserved)
-        self._faults = [
-            (fault, span, self._nodes_met(fault, span)) for fault, span in zip(fired, spans, strict=True)
-        ]
+        self._faults = [(fault, span, self._nodes_met(fault, span)) for fault, span in zip(fired, spans, strict=True)]
         first_ns = min((span.since_ns for span in spans), default=world.origin)
         self._ended = [name for name in jobs if not watch.ran_after(name, first_ns)]
 

@@ -267,6 +267,19 @@ class ProgramPhases:
             model_check_names=(*run.model_check_names, self._verdict.check),
         )
 
+    def with_deadlocks(self, run: Run) -> Run:
+        """Add a failure if threads of a Linux program wait for each other. The world must not run again."""
+        from sim.programs.promises.deadlock_check import deadlock_verdict
+
+        known = set(self._world.notes)
+        verdict = deadlock_verdict(self._world, has_hung=self.has_found_something)
+        notes = [(subject, note) for subject, note in self._world.notes.items() if subject not in known]
+        run = replace(run, notes=(*run.notes, *(note for _, note in notes)), warnings=(*run.warnings, *notes))
+        if verdict is None:
+            return run
+        run = with_checks(run, (*run.checks, verdict))
+        return replace(run, is_untested=False, model_check_names=(*run.model_check_names, verdict.check))
+
     # Runs that have tested nothing.
 
     def why_untested(self, history: History, verdicts: Sequence[Verdict]) -> Iterator[str]:

@@ -237,6 +237,7 @@ class Running:
             if limit_message or programs.has_found_something:
                 result = self._conclude(limit_message)
         result = programs.with_recovery(result, judged=self._checks_enabled, doubt=self._refusals.doubt)
+        result = programs.with_deadlocks(result) if self._checks_enabled else result
         return programs.with_control_of_tests(with_known(result, self.scenario), self._without_faults)
 
     def _within_limits(self, action: Callable[[], None]) -> str:

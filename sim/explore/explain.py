@@ -30,6 +30,7 @@ from sim.explore.shrinking.materialise import (
     without_known,
 )
 from sim.explore.shrinking.network import effect_name, without_effects
+from sim.explore.shrinking.stalls import fewest_stalls, listed_stalls, stories_of
 from sim.explore.shrinking.tester import CandidateTester, OutOfBudget
 from sim.explore.shrunk import DEFAULT_BUDGET, NotReproducible, ShrinkBudget
 from sim.explore.traces.cross_layer_trace import causal_trace_of, layer_summary
@@ -86,6 +87,8 @@ class Explanation:
     """What happened between and inside real programs."""
     origin_ns: int = 0
     """The time of the run from which the scenario's times count, and so those in `attribution`."""
+    stalls: tuple[str, ...] = ()
+    """A sentence on each stall that the failure needs. They describe a run that has only these stalls."""
 
     def describe_fault(self, entry: YamlMapping) -> str:
         """Describe a fault of `attribution` or `trials`, on the same clock as everything else."""
@@ -109,6 +112,7 @@ class Explanation:
         if self.trials is not None:
             notes = [f"needed: {self.describe_fault(fault)}" for fault in self.trials.needed]
             notes.append(f"the budget ran out with {format_count(len(self.trials.undecided), 'fault')} undecided")
+        notes += self.stalls
         if self.findings is not None and (story := self.findings.story) is not None:
             notes += [f"{format_ns(one.t_ns)}  {one.node}  {one.text}  {one.code}" for one in story.sightings]
             notes.append(story.conclusion)
@@ -167,6 +171,7 @@ def explain(
     pool = open_pool(executor, user_modules)
     case = without_known(case_of(loaded, seed), result, kind)
     attribution, trials = None, FaultTrials(list(result.plan) if result else [])
+    fewest: SeededScenario | None = None
     try:
         tester = CandidateTester(
             pool, kind, runs=budget.runs, seconds=budget.seconds, user_modules=user_modules, import_paths=import_paths
@@ -175,6 +180,9 @@ def explain(
             if budget.runs > 1:  # the tester gives no result for its last run
                 case = _with_explicit_faults(case, result, tester)
                 fixed = case if result is None else _with_explicit_workload(case, result, tester)
+                if any(map(listed_stalls, fixed.faults)):
+                    on_progress("looking for the stalls that matter")
+                fixed = fewest = fewest_stalls(fixed, tester, drops_faults=False)
                 trials = FaultTrials(_suspects_first(fixed.faults, result, suspects))
                 left = "faults left to try: {} (Ctrl-C shows what is known)"
                 trials.decide(fixed, tester, lambda: on_progress(left.format(len(trials.undecided))))
@@ -205,6 +213,7 @@ def explain(
         trials=trials if attribution is None else None,
         findings=findings,
         origin_ns=0 if result is None else result.origin_ns,
+        stalls=() if fewest is None else stories_of(fewest),
     )
 
 
@@ -284,7 +293,7 @@ def _compare(
         other, name = case.with_seed(versus), f"seed {versus}"
     elif attribution is not None and attribution.needed:
         removed = attribution.needed[-1]
-        other = case.with_faults([fault for fault in case.faults if fault != removed])
+        other = case.with_faults([fault for fault in case.faults if fault["id"] != removed["id"]])
         name = f"the same run without {removed['id']}"
     elif attribution is not None and attribution.network_effects and not attribution.contributing:
         other = without_effects(case, attribution.network_effects[:1])

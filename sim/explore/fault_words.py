@@ -10,9 +10,10 @@ from sim.explore.case import YamlMapping, fault_kind_of
 from sim.explore.traces.records import TraceRecord
 from sim.world import trace as codes
 from sim.world.quantities import DURATION
-from sim.world.units import format_ns
+from sim.world.units import format_count, format_ns
 
 _NANOSECONDS = re.compile(r"\b(\d+)ns\b")
+_STALLS_NAMED = 3
 
 
 def describe_fault(entry: YamlMapping, origin_ns: int = 0) -> str:
@@ -24,6 +25,8 @@ def describe_fault(entry: YamlMapping, origin_ns: int = 0) -> str:
     words = [kind]
     if "nodes" in options:
         words.append(f"of {_words(options.pop('nodes'))}")
+    if kind == "stall" and isinstance(options.get("only"), list):
+        options["only"] = _stalls_in_words(options["only"])
     if "isolate" in options:
         words.append(f"that isolates {_words(options.pop('isolate'))}")
     if "groups" in options:
@@ -33,6 +36,12 @@ def describe_fault(entry: YamlMapping, origin_ns: int = 0) -> str:
     options |= {key: entry[key] for key in ("aim", "times") if entry.get(key, 1) != 1}
     details = f", with {_words(options)}" if options else ""
     return " ".join(words) + details + (f" ({entry['id']})" if "id" in entry else "")
+
+
+def _stalls_in_words(stalls: list[YamlMapping]) -> str:
+    if not 0 < len(stalls) <= _STALLS_NAMED:
+        return format_count(len(stalls), "listed stall")
+    return " and ".join(f"{stall['for']} in {stall.get('function') or stall['place']}" for stall in stalls)
 
 
 def describe_fired(fault: FiredFault) -> str:

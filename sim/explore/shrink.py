@@ -29,6 +29,7 @@ from sim.explore.shrinking.materialise import (
 from sim.explore.shrinking.network import simplify_network
 from sim.explore.shrinking.randomness import remove_randomness
 from sim.explore.shrinking.rounding import round_times
+from sim.explore.shrinking.stalls import fewest_stalls
 from sim.explore.shrinking.tester import CandidateTester, OutOfBudget
 from sim.explore.shrinking.workload import COARSE_PARTS_MAX, shrink_workload
 from sim.explore.shrunk import (
@@ -152,6 +153,8 @@ class _Shrinker:
         try:
             case = self._full_length_case = self._make_explicit()
             before = self._size = self._original_size(case)
+            case = self._full_length_case = fewest_stalls(case, self._tester)
+            self._report_progress(case)
             case = remove_randomness(case, self._tester)
             self._report_progress(case)
             case = self._without_early_stop(self._shrink_to_fixpoint(case))
@@ -215,7 +218,8 @@ class _Shrinker:
             return size
         origin = size_of(self._origin, row)
         counts = result.counts
-        return replace(origin, operations=counts.ok + counts.fail + counts.unknown, events=counts.events)
+        operations = counts.ok + counts.fail + counts.unknown
+        return replace(origin, operations=operations, events=counts.events, stalls=size.stalls)
 
     def _rerun(self, case: SeededScenario) -> Run | None:
         """Run a case in this process. Return None if the model raises an exception."""

@@ -9,6 +9,7 @@ from sim.explore.case import SeededScenario, YamlMapping, case_of
 from sim.explore.failure import FailureKind
 from sim.explore.row import RunSummary
 from sim.explore.shrinking.network import format_network, network_effects
+from sim.explore.shrinking.stalls import listed_stalls, stories_of
 from sim.output.card import STATUS_LABELS, html_table
 from sim.scenario.choices import with_seed_choices
 from sim.scenario.loader import LoadedScenario, load_text
@@ -82,6 +83,11 @@ class Shrunk:
         """The run of the shrunk scenario. Raises ModelCrash if the failure is an exception in the model."""
         return run(self.scenario, self.case.seed)
 
+    @cached_property
+    def stalls(self) -> tuple[str, ...]:
+        """A sentence on each remaining stall: where its thread stood still, and what others ran. This takes a run."""
+        return stories_of(self.case)
+
     def _repr_html_(self) -> str:
         before, after = self.size_before, self.size_after
         names = ("faults", "nodes", "clients", "operations", "events")
@@ -104,11 +110,12 @@ class ScenarioSize:
     operations: int
     duration_ns: int
     events: int = field(compare=False)
+    stalls: int = 0
 
     def changes(self, after: "ScenarioSize") -> list[str]:
         """Describe each difference, as in ``faults 8 -> 2``."""
         pairs = [(name, getattr(self, name), getattr(after, name)) for name in ("faults", "nodes", "clients")]
-        pairs.append(("operations", self.operations, after.operations))
+        pairs += [("stalls", self.stalls, after.stalls), ("operations", self.operations, after.operations)]
         lines = [f"{name} {old:,} -> {new:,}" for name, old, new in pairs if old != new]
         if after.faults > self.faults:
             lines[0] = f"{format_count(after.faults, 'fault')} written out, for what was random or repeated"
@@ -134,4 +141,5 @@ def size_of(case: SeededScenario, row: RunSummary) -> ScenarioSize:
         operations=operations,
         duration_ns=case.duration_ns,
         events=row.events,
+        stalls=sum(len(listed_stalls(fault)) for fault in case.faults),
     )

@@ -15,6 +15,7 @@ from sim.scenario.episodes import drawn_settings
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.loader import CLEAR_CHOICES, LoadedScenario, load_text
 from sim.scenario.schema import Scenario
+from sim.scenario.stalls import drawn_processors
 from sim.scenario.user_modules import after_switch
 from sim.world.streams import Stream
 
@@ -46,6 +47,8 @@ def with_seed_choices(loaded: LoadedScenario, seed: int) -> LoadedScenario:
     settings = dict(drawn_settings(scenario, seed)) if scenario.nemesis is not None and scenario.nemesis.auto else {}
     if scenario.seeds_per_boot > 1 and may_share_boot(scenario):
         settings["boot_seed"] = seed // scenario.seeds_per_boot
+    boot_seed = settings.get("boot_seed", scenario.boot_seed)
+    settings.update(drawn_processors(scenario, seed, boot_seed if isinstance(boot_seed, int) else None))
     return _apply_choices(loaded, settings)
 
 

@@ -263,7 +263,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
         known = [*model_checks, *(check.name for check in created if check is not None), *BUILT_IN, "recovery"]
         known += ["test-commands"] if scenario.tests else []
         known += REQUEST_CHECKS if recorded_workload(scenario) else ()
-        known += ["verify", "assertions"] if runs_programs(scenario) else []
+        known += ["verify", "assertions", "deadlock"] if runs_programs(scenario) else []
         system, _, rest = written.rpartition("/")
         name = rest if system in scenario.systems else written
         if name not in known and written.partition(" ")[0] not in BUILT_IN and name.partition(" ")[0] not in BUILT_IN:
@@ -355,7 +355,7 @@ def _validate_auto(nemesis: Nemesis) -> Iterator[LocatedError]:
         yield from ((("nemesis", key), f"missing, expected a key {key!r}{hint}") for key in missing)
         yield from (
             (("nemesis", key), "goes only with `auto: true`")
-            for key in ("also", "keep", "at_calls", "episodes", "fitted")
+            for key in ("also", "keep", "at_calls", "episodes", "fitted", "stalls")
             if key in given
         )
     known = [kind for kind in known_kinds() if kind != "call"]

@@ -22,6 +22,7 @@ from sim.scenario.episodes import drawn_faults
 from sim.scenario.nemesis import FAULTS_MAX, FaultGenerator, Outage, max_down_of, outage_of, without_leader
 from sim.scenario.planned import PlannedFault
 from sim.scenario.schema import FaultEntry, Nemesis, Scenario, When
+from sim.scenario.stalls import drawn_stalls
 from sim.scenario.versions import spelt_out
 from sim.scenario.yaml_text import Data
 from sim.world.quantities import Range
@@ -88,7 +89,9 @@ def _nemesis_faults(
     drawn: Iterable[PlannedFault]
     if nemesis.auto:
         drawn, note = drawn_faults(scenario, seed, servers, outages)
-        notes.append(note)
+        stalls = drawn_stalls(scenario, seed)
+        drawn = (*drawn, *stalls)
+        notes.append(f"{note}; threads stall" if stalls else note)
     else:
         drawn = FaultGenerator(
             nemesis,

@@ -353,7 +353,7 @@ class Nemesis(Section):
     """Kinds of fault to leave out, such as `duplicate` or `clock-freeze`."""
     also: tuple[str, ...] = ()
     """Further kinds for `auto`, such as `wipe` or `bit-rot`."""
-    keep: tuple[Literal["duration", "clients", "keys", "mix", "surge", "phases", "boot_seed"], ...] = ()
+    keep: tuple[Literal["duration", "clients", "keys", "mix", "surge", "phases", "boot_seed", "cpus"], ...] = ()
     """Settings that `auto` leaves as they are written."""
     episodes: pydantic.StrictBool = False
     """In most seeds, `auto` plays sequences of faults and load that are known to hurt services and protocols."""
@@ -363,6 +363,8 @@ class Nemesis(Section):
     """With `episodes`, clusters of real programs get changes of leader, and in some seeds lose a server for good."""
     at_calls: Probability = 0
     """The share of the crashes of `auto` that hit a real program right behind a file call, mostly a rare one."""
+    stalls: Probability = 0
+    """The share of seeds in which `auto` also stalls threads of Linux programs. Half as many show two processors."""
     every: Every = Constant(1 * SECOND)
     """The interval between faults: a duration, a range or a distribution."""
     for_: DurationRange = Field(Range(1 * SECOND, 5 * SECOND), alias="for")

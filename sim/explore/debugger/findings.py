@@ -15,7 +15,6 @@ from sim.execution.result import FiredFault
 from sim.explore.debugger.processes import ProcessView, ProcessWatch, live_processes, python_program_views
 from sim.explore.debugger.steps import Step, Stop
 from sim.explore.debugger.timeline import Timeline
-from sim.explore.debugger.unwinding import NoStacks, in_brief, runs_python, stacks_of
 from sim.explore.traffic.connections import Exchange
 from sim.explore.traffic.story import (
     NO_BLAME,
@@ -30,6 +29,7 @@ from sim.explore.traffic.story import (
     suspected_faults,
 )
 from sim.model import find_model
+from sim.programs.linux.unwinding import NoStacks, in_brief, runs_python, stacks_of
 from sim.world import trace as codes
 from sim.world.units import MS
 from sim.world.world import World

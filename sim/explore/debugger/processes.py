@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
-from sim.explore.debugger.unwinding import Frame, NoStacks, runs_python, stacks_of
 from sim.explore.traffic.connections import shortened
+from sim.programs.linux.unwinding import Frame, NoStacks, runs_python, stacks_of
 from sim.world.world import World
 
 if TYPE_CHECKING:

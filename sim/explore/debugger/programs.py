@@ -11,8 +11,8 @@ from sim.explore.debugger.errors import DebugError
 from sim.explore.debugger.moment import File, Moment, files_of
 from sim.explore.debugger.processes import ProcessView, ProcessWatch, Unwind, live_processes, python_program_views
 from sim.explore.debugger.steps import Step
-from sim.explore.debugger.unwinding import gdb_command
 from sim.explore.traffic.connections import Connection
+from sim.programs.linux.unwinding import gdb_command
 from sim.world.world import World
 
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from sim.faults.stall import StallOrder
 from sim.programs.events import Executed, SystemCalls
+from sim.programs.linux.deadlocks import Deadlock
 from sim.programs.linux.fs.layer_fs import Lower
 from sim.programs.linux.fs.vfs import Attributes
 from sim.programs.linux.kernel import LinuxKernel
@@ -32,6 +33,7 @@ class LinuxMachine(Machine):
         self.executed: set[Executed] = set()
         self.kernel: LinuxKernel | None = None
         self.has_connected = False
+        self.deadlocks: list[Deadlock] = []
         self._staller: Staller | None = None
         self._call_count, self._digest = 0, b""
         self.world.before_fingerprint.append(self._record_calls)

@@ -19,6 +19,7 @@ from sim.programs.linux.busy import BusyWatch
 from sim.programs.linux.calls import Errno, Stuck
 from sim.programs.linux.clocks import LEAD_MAX
 from sim.programs.linux.command import APP, Command, Installation, install
+from sim.programs.linux.deadlocks import DeadlockWatch, go_deadlock
 from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs import image
 from sim.programs.linux.fs.layer_fs import Lower
@@ -43,6 +44,7 @@ _START_DELAY_MAX = 5 * MS
 _LAST_LINES = 3
 _NOT_EXECUTED = (126, 127)  # the statuses of a shell, `env` and the dynamic loader
 _STARTS_MAX = 3
+_GO_FATAL_STATUS = 2
 _NETWORK_FAULTS = {"link", "partition", "straggle"}
 _MUST_STAY = "a server must stay in the foreground; `job: true` or `supervisor: never` allows a program to end"
 _BUSY_WORTH_TELLING = 100 * MS
@@ -105,6 +107,7 @@ class LinuxNode(Supervised):
             self._extra_variables = equip(kernel, machine, command, self._installation)
             self._readiness.kernel = kernel
             self._kernel, self._watch = kernel, BusyWatch(kernel, node._world.setting.programs.busy_ns_max)
+            self._deadlocks = DeadlockWatch(kernel, machine.deadlocks)
             machine.attach(kernel)
             self._follow_clock(kernel, self.clock.elapsed() + stream.below(_START_DELAY_MAX))
             self._data = self._mount(kernel, is_new_disk=is_new_disk)
@@ -252,13 +255,31 @@ class LinuxNode(Supervised):
         kernel, self._kernel = self._kernel, None
         self.clock.on_change = self._readiness.kernel = None
         if kernel is not None:
-            kernel.halt()
+            try:
+                self._deadlocks.look()  # a restart would hide them
+            finally:
+                kernel.halt()
+
+    def look_for_last_deadlocks(self, *, has_hung: bool) -> None:
+        """The run is over. `has_hung` says that its programs have not recovered."""
+        if self._kernel is not None:
+            self._deadlocks.look([*self._kernel.processes.values()] if self.is_job and has_hung else ())
+            if has_hung or self.supervisor == "never":
+                self._deadlocks.ask_jvms()
+
+    def look_for_deadlocks_of(self, attempt: CommandAttempt) -> None:
+        """A test command has not ended in time."""
+        if self._kernel is not None:
+            processes = self._kernel.processes.values()
+            self._deadlocks.look([process for process in processes if process.session == attempt.process.pid])
 
     def _on_wait_status(self, status: int) -> None:
         self.on_output(b"\n" if self._partial_line else b"")
         self._wait_timer.cancel()
         code = os.waitstatus_to_exitcode(status)
         self.exit_code, self._fatal_signal = code if code >= 0 else 128 - code, max(-code, 0)
+        if code == _GO_FATAL_STATUS and (deadlock := go_deadlock(self._program, self.output(), self._node._world.now)):
+            self.machine.deadlocks.append(deadlock)
         self._on_exit(self.exit_code, f"status {code}" if code >= 0 else signal.strsignal(-code) or f"signal {-code}")
 
     def _describe_exit(self, code: int) -> str:

@@ -94,7 +94,9 @@ class Staller:
 
     # What the two kinds of staller decide.
 
-    def _set_breakpoints(self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool) -> None:
+    def _set_breakpoints(
+        self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool
+    ) -> None:
         raise NotImplementedError
 
     def _at_call(self, thread: Thread, nth: int) -> _Choice | None:
@@ -131,7 +133,10 @@ class Staller:
             for mapping in new:
                 space.breakpoints.instructions.update(_atomics_of(mapping))
                 if mapping.index.is_damaged:
-                    thread.kernel.note(f"stalls in {mapping.path}", f"{mapping.path} has damaged ELF tables, so no thread stalls at its atomic instructions")
+                    thread.kernel.note(
+                        f"stalls in {mapping.path}",
+                        f"{mapping.path} has damaged ELF tables, so no thread stalls at its atomic instructions",
+                    )
             self._set_breakpoints(thread, watched, new, is_new_instant=is_new_instant)
         if self._witness is not None and not watched.is_fully_set and self._witness.is_watching(thread):
             watched.is_fully_set = True
@@ -223,7 +228,9 @@ class Staller:
 
 def _atomics_of(mapping: CodeMapping) -> Iterator[tuple[int, bytes]]:
     shift = mapping.start - mapping.offset
-    return ((at + shift, code) for at, code in mapping.index.atomics.items() if mapping.start <= at + shift < mapping.end)
+    return (
+        (at + shift, code) for at, code in mapping.index.atomics.items() if mapping.start <= at + shift < mapping.end
+    )
 
 
 class _Site:
@@ -255,7 +262,9 @@ class DrawingStaller(Staller):
         self._hit_credit += 1
         return super().before_call(thread, handler)
 
-    def _set_breakpoints(self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool) -> None:
+    def _set_breakpoints(
+        self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool
+    ) -> None:
         breakpoints, memory = thread.process.space.breakpoints, thread.real.memory
         for mapping in new:
             breakpoints.set(memory, (address for address, _ in _atomics_of(mapping)))
@@ -268,7 +277,9 @@ class DrawingStaller(Staller):
         if calls >= watched.next_scan_at_call:
             watched.next_scan_at_call = calls + max(calls // 2, _GENERATED_SCAN_CALLS_MIN)
             if any(mapping.name == "libjvm.so" for mapping in watched.mappings):
-                found = {at: code for at, code in generated_atomics(thread.real) if breakpoints.instructions.get(at) != code}
+                found = {
+                    at: code for at, code in generated_atomics(thread.real) if breakpoints.instructions.get(at) != code
+                }
                 breakpoints.add_generated(found)
                 breakpoints.set(memory, found)
 
@@ -342,7 +353,9 @@ class ListedStaller(Staller):
             self._due.setdefault(stall.place, []).append(stall)
         super().before_resume(thread)
 
-    def _set_breakpoints(self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool) -> None:
+    def _set_breakpoints(
+        self, thread: Thread, watched: _Watched, new: list[CodeMapping], *, is_new_instant: bool
+    ) -> None:
         breakpoints, memory = thread.process.space.breakpoints, thread.real.memory
         for place in self._due:
             name, is_instruction, offset = place.rpartition("+")
@@ -372,7 +385,9 @@ class ListedStaller(Staller):
         return self._take(thread, _place_of(thread, address), nth)
 
     def _keeps(self, thread: Thread, watched: _Watched, address: int) -> bool:
-        return _place_of(thread, address) in self._due or (self._witness is not None and self._witness.is_watching(thread))
+        return _place_of(thread, address) in self._due or (
+            self._witness is not None and self._witness.is_watching(thread)
+        )
 
 
 def _place_of(thread: Thread, address: int) -> str:

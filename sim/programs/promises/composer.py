@@ -293,6 +293,8 @@ class Composer:
         self._collect()
         for one in [one for one in self._running if one.planned.kind in kinds]:
             self._running.remove(one)
+            if outcome == "unfinished":
+                one.actor.look_for_deadlocks_of(one.attempt)
             one.attempt.close()
             one.actor.on_runnable()
             self._report(one.planned, outcome, reason)

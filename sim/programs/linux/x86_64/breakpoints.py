@@ -107,7 +107,7 @@ class Breakpoints:
 
 def _is_alike(code: bytes | bytearray, original: bytes) -> bool:
     """Return whether `code` is `original`, apart from breakpoints and the traps of traps.py."""
-    return code[1:] == original[1:] and code[0] in (original[0], _HLT) or (
+    return (code[1:] == original[1:] and code[0] in (original[0], _HLT)) or (
         len(code) == len(original) and all(byte in (own, _HLT, _INT) for byte, own in zip(code, original, strict=True))
     )
 

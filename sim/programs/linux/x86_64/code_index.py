@@ -24,7 +24,9 @@ from sim.programs.linux.x86_64.instructions import boundaries
 CONTEXT_BYTES: Final = 16
 _FORMAT = 1  # part of the name in the cache; raise it when a scan gives another result
 _KEPT_MAX = 256
-_LOCKED = re.compile(rb"\xf0[\x66\x64]?[\x40-\x4f]?(?:\x0f[\xab\xb0\xb1\xb3\xba\xbb\xc0\xc1\xc7]|[\0-\x31\x80-\x87\xfe\xff])")
+_LOCKED = re.compile(
+    rb"\xf0[\x66\x64]?[\x40-\x4f]?(?:\x0f[\xab\xb0\xb1\xb3\xba\xbb\xc0\xc1\xc7]|[\0-\x31\x80-\x87\xfe\xff])"
+)
 _EXCHANGE = re.compile(rb"[\x86\x87](?=[\x00-\xbf])")  # with memory, xchg is atomic without a prefix
 _MANGLED_PART = re.compile(r"N?[KVRO]?(?:(St)|L?(\d+))")
 
@@ -100,7 +102,11 @@ def _scan(data: mmap) -> CodeIndex:
     go_functions = [(span, name) for name, span in binary.go_functions() if span]
     symbols = sorted(binary.symbols(), key=lambda symbol: (symbol[0].startswith(b"_"), len(symbol[0])), reverse=True)
     # Of several names for one function, the last wins: Go's own, or else the shortest public one.
-    named = {span.start: (span.stop, name) for span, name in (*((span, name) for name, span in symbols), *go_functions) if span}
+    named = {
+        span.start: (span.stop, name)
+        for span, name in (*((span, name) for name, span in symbols), *go_functions)
+        if span
+    }
     starts = sorted(named)
     return CodeIndex(
         atomics={at: data[at : at + CONTEXT_BYTES] for at in _atomics(data, binary)},

@@ -44,6 +44,12 @@ def _all_inputs(real: Tracee, code: bytes) -> bytes:
     return real.general_registers() + real.float_registers() + value
 
 
+def operand_address(real: Tracee) -> int:
+    """Return the address of the memory that the thread's next instruction names, or 0. Raise Errno."""
+    operand = memory_operand(real.memory.read_some(real.register("rip"), LENGTH_MAX))
+    return 0 if operand is None else _address(real, operand)
+
+
 def _address(real: Tracee, operand: MemoryOperand) -> int:
     segment, base, index = (
         real.register(name) if name else 0 for name in (operand.segment, operand.base, operand.scaled)

@@ -32,6 +32,11 @@ class Frame(NamedTuple):
     file: str = ""
     line: int = 0
 
+    @property
+    def is_standard(self) -> bool:
+        """Whether it belongs to Python's standard library."""
+        return _STANDARD_LIBRARY.match(self.file) is not None and _PACKAGES.match(self.file) is None
+
     def __str__(self) -> str:
         prefix = _PACKAGES.match(self.file) or _STANDARD_LIBRARY.match(self.file)
         file = self.file[prefix.end() :] if prefix else self.file.removeprefix("/app/").removeprefix(os.getcwd() + "/")
