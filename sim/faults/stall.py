@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Annotated, ClassVar, Literal, Protocol, Self, runtime_checkable
+from typing import Annotated, ClassVar, Final, Literal, Protocol, Self, runtime_checkable
 
 import pydantic
 from pydantic import Field
@@ -17,7 +17,9 @@ from sim.world.units import MS, SECOND, US, format_ns
 from sim.world.world import World
 
 Places = Literal["any", "calls", "atomics"]
-_LONGEST = {200 * US: 1, 5 * MS: 3, 30 * MS: 3, 1 * SECOND: 2}
+FIRST_CREDIT_NS: Final = 100 * MS
+"""The time that a node can stall before `share` limits it."""
+_LONGEST = {200 * US: 1, 5 * MS: 2, 30 * MS: 4, 1 * SECOND: 2}
 _PLACES: dict[Places, int] = {"any": 2, "calls": 1, "atomics": 2}
 _PLACE = r"^([a-z_0-9]+|.+\+0x[0-9a-f]+)$"
 
@@ -128,7 +130,8 @@ class Stall(Fault):
             context.acted_on.add(stall.node)
 
         context.action_counts["stall"] = 0
-        context.impact = Impact(("paused",))
+        delay_ns_max = FIRST_CREDIT_NS + longest_ns if self.only is None else sum(stall.for_ for stall in self.only)
+        context.impact = Impact(("paused",), delay_ns_max=delay_ns_max)
         if self.only is None:
             where = "calls and atomics" if places == "any" else places
             context.effect = f"for up to {format_ns(longest_ns)} at {where}"

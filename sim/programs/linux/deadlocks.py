@@ -146,11 +146,10 @@ def _lock_owner(thread: Thread, address: int) -> int:
         return int(word & _TID_MASK)
     if (word == _CONTENDED or word & _TID_MASK == owner) and users and 0 <= kind < _KIND_MAX and _takes_lock(thread):
         return int(owner)
-    if any(_TAKES_RWLOCK.search(frame.function) for frame in thread.process.space.code.stack(thread.real, 4)):
-        for offset in _RWLOCK_FUTEXES:
-            readers, _, phase, writer = _RWLOCK.unpack(read(address - offset, _RWLOCK.size))
-            if readers & _WRITE_LOCKED == _WRITE_LOCKED and phase & 1 and writer:
-                return int(writer)
+    for offset in _RWLOCK_FUTEXES:
+        readers, _, phase, writer = _RWLOCK.unpack(read(address - offset, _RWLOCK.size))
+        if readers & _WRITE_LOCKED == _WRITE_LOCKED and phase & 1 and writer and _is_inside(thread, _TAKES_RWLOCK):
+            return int(writer)
     return 0
 
 
@@ -196,7 +195,12 @@ def _cannot_be_idle(process: Process, must_end: Sequence[Process]) -> bool:
 
 
 def _takes_lock(thread: Thread) -> bool:
-    return any(_TAKES_LOCK.search(frame.function) for frame in thread.process.space.code.stack(thread.real, 4))
+    return _is_inside(thread, _TAKES_LOCK)
+
+
+def _is_inside(thread: Thread, functions: re.Pattern[str]) -> bool:
+    """This reads the symbols of the mapped files, so cheaper tests come first."""
+    return any(functions.search(frame.function) for frame in thread.process.space.code.stack(thread.real, 4))
 
 
 def _python_stacks(process: Process) -> dict[int, list[Frame]]:

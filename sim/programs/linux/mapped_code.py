@@ -19,10 +19,10 @@ from sim.programs.linux.x86_64.tracee import Tracee
 if TYPE_CHECKING:
     from sim.programs.linux.fs.vfs import Regular
 
-_RUNTIME_FILE = re.compile(r"(ld|libc|libc\+\+|libpthread|libstdc\+\+|libgcc_s|libgomp|libomp|libjemalloc|libstd)[.-]")
+_RUNTIME_FILE = re.compile(r"(ld|lib(c|c\+\+|pthread|stdc\+\+|gcc_s|gomp|omp|jemalloc|std|jvm|jli|java))[.-]")
 _RUNTIME_FUNCTION = re.compile(
     r"(runtime|internal|sync|syscall|time|os|net|context|testing|fmt|math|golang\.org/x/sys)[./]"
-    r"|<?(std|core|alloc|__gnu_cxx|parking_lot|parking_lot_core)::|__|pthread_"
+    r"|<?(std|core|alloc|__gnu_cxx|parking_lot|parking_lot_core)::|__|pthread_|x?_cgo_|crosscall|threadentry$"
 )
 """The standard libraries of Go, Rust, C++ and C, which are linked into the program's own file."""
 

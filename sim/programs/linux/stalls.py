@@ -13,17 +13,19 @@ first runs in that instant.
 import heapq
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import suppress
 from types import GeneratorType
 from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 from weakref import WeakKeyDictionary
 
-from sim.faults.stall import ListedStall, StallOrder
+from sim.faults.stall import FIRST_CREDIT_NS, ListedStall, StallOrder
 from sim.programs.events import Stalled
-from sim.programs.linux.calls import Blocking, Handler
+from sim.programs.linux.calls import Blocking, Errno, Handler
 from sim.programs.linux.mapped_code import CodeMapping
 from sim.programs.linux.tasks import AddressSpace, Thread
-from sim.programs.linux.x86_64.abi import CALL_NAMES
+from sim.programs.linux.x86_64.abi import CALL_NAMES, CALL_NUMBERS
 from sim.programs.linux.x86_64.breakpoints import GENERATED, generated_atomic_at, generated_atomics
+from sim.programs.linux.x86_64.cycles import operand_address
 from sim.world.units import MS, US
 
 if TYPE_CHECKING:
@@ -33,13 +35,14 @@ HITS_MAX: Final = 32
 """How often a breakpoint is hit in one instant. A thread that spins on it must get to the check for spins."""
 _CALLER_DEPTH = 6
 """A place counts as the program's own if its own code is among this many frames."""
-_FIRST_CREDIT_NS = 100 * MS
 _CHARGE_NS_MIN = 2 * MS  # this bounds the number of short stalls
 _RARE_ARRIVALS_MAX = 8
 _CALLS_PER_SAMPLE = 4  # only so many calls are considered, because finding the caller costs as much as a call
 _CALLS_PER_HIT, _FIRST_HITS = 4, 200  # these bound what breakpoints cost
 _RUNTIME_PENALTY = 16
 _GENERATED_SCAN_CALLS_MIN = 200
+_SUBJECTS_MAX = 100_000
+_SLEEPS = {CALL_NUMBERS["nanosleep"], CALL_NUMBERS["clock_nanosleep"]}  # a stall there is only a longer sleep
 
 
 class Witness(Protocol):
@@ -246,6 +249,8 @@ class DrawingStaller(Staller):
     """Draws stalls. It favours the program's own code, sites that are rarely reached, and those that had few stalls.
 
     Stalls are paid from a credit that grows with time, and breakpoints from one that grows with the node's calls.
+    The start of a runtime is full of rare sites. So a third of all stallers save their credit for what two threads
+    have shared: the memory of an atomic instruction, or the site of a call.
     """
 
     def __init__(self, node: "Node", order: StallOrder) -> None:
@@ -253,8 +258,10 @@ class DrawingStaller(Staller):
         self._stream = order.stream
         self._uses_calls, self._uses_atomics = order.places != "atomics", order.places != "calls"
         self._odds = _odds_of(order.longest_ns) * self._stream.choice((1, 1, 3))
+        self._needs_sharing = not self._stream.below(3)
+        self._only_users: dict[object, int | None] = {}  # the thread that has reached a subject, or None if two have
         self._sites: dict[tuple[int, int], _Site] = {}
-        self._credit_ns, self._credited_at_ns = _FIRST_CREDIT_NS, self._began_ns
+        self._credit_ns, self._credited_at_ns = FIRST_CREDIT_NS, self._began_ns
         self._hit_credit = _FIRST_HITS * _CALLS_PER_HIT  # in calls
         self._is_own = False  # of the latest breakpoint
 
@@ -288,7 +295,9 @@ class DrawingStaller(Staller):
             return None
         caller = thread.process.space.code.own_frame(thread.real, _CALLER_DEPTH)
         site = (thread.number, 0 if caller is None else caller.offset)
-        duration_ns = self._draw(site, _CALLS_PER_SAMPLE, is_own=caller is not None)
+        if self._needs_sharing and not self._is_shared(site, thread):
+            return None
+        duration_ns = self._draw(site, _CALLS_PER_SAMPLE, is_own=caller is not None and thread.number not in _SLEEPS)
         return _Choice(duration_ns) if duration_ns else None
 
     def _at_atomic(self, thread: Thread, watched: _Watched, address: int, nth: int) -> _Choice | None:
@@ -296,14 +305,22 @@ class DrawingStaller(Staller):
         caller = code.own_frame(thread.real, _CALLER_DEPTH)
         self._is_own = caller is not None or code.locate(address) is None
         watched.scores[address] += 1 if self._is_own else _RUNTIME_PENALTY
-        if not _has_rivals(thread):
+        if not _has_rivals(thread) or (self._needs_sharing and not self._is_shared(_operand_of(thread), thread)):
             return None
         duration_ns = self._draw((address, 0 if caller is None else caller.offset), 1, is_own=self._is_own)
         return _Choice(duration_ns, after=bool(self._stream.below(2))) if duration_ns else None
 
+    def _is_shared(self, subject: object, thread: Thread) -> bool:
+        if len(self._only_users) >= _SUBJECTS_MAX:
+            self._only_users.clear()
+        if self._only_users.setdefault(subject, thread.tid) != thread.tid:
+            self._only_users[subject] = None
+        return self._only_users[subject] is None
+
     def _keeps(self, thread: Thread, watched: _Watched, address: int) -> bool:
         """Within an instant, the second lock of a request is reached only through the breakpoint of the first."""
-        if not self._is_own or self._hit_credit <= 0 or not self._stream.below(4):
+        is_wanted = self._is_own or self._hit_credit > _FIRST_HITS * _CALLS_PER_HIT // 2
+        if not is_wanted or self._hit_credit <= 0 or not self._stream.below(4):
             return False
         self._hit_credit -= _CALLS_PER_HIT
         return True
@@ -320,11 +337,13 @@ class DrawingStaller(Staller):
         if self._stream.below(odds) >= chances:
             return 0
         earned_ns = (self._instant - self._credited_at_ns) * self._order.share_ppb // 1_000_000_000
-        self._credit_ns, self._credited_at_ns = min(self._credit_ns + earned_ns, _FIRST_CREDIT_NS), self._instant
-        if self._credit_ns <= (0 if is_rare and is_own else _FIRST_CREDIT_NS // 4):
+        self._credit_ns, self._credited_at_ns = min(self._credit_ns + earned_ns, FIRST_CREDIT_NS), self._instant
+        reserve_ns = 0 if is_rare and is_own else FIRST_CREDIT_NS // 4 if is_own else FIRST_CREDIT_NS * 3 // 4
+        if self._credit_ns <= reserve_ns:
             return 0
         site.stalls += 1
-        duration_ns = self._stream.between(1, self._order.longest_ns)
+        longest_ns = self._order.longest_ns if is_own else min(self._order.longest_ns, FIRST_CREDIT_NS // 4)
+        duration_ns = self._stream.between(1, longest_ns)
         duration_ns = duration_ns // US * US or duration_ns
         self._credit_ns -= max(duration_ns, _CHARGE_NS_MIN)
         return duration_ns
@@ -332,7 +351,13 @@ class DrawingStaller(Staller):
 
 def _odds_of(longest_ns: int) -> int:
     """A thread stalls at one in this many arrivals at a new site of the program's own code."""
-    return 4 if longest_ns <= 5 * MS else 8 if longest_ns <= 100 * MS else 32
+    return 3 if longest_ns <= FIRST_CREDIT_NS else 8
+
+
+def _operand_of(thread: Thread) -> int:
+    with suppress(Errno):
+        return operand_address(thread.real)
+    return 0
 
 
 def _has_rivals(thread: Thread) -> bool:

@@ -1,0 +1,1 @@
+"""Small programs with thread races, under the fault `stall` and in a native loop."""
