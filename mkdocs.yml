@@ -83,6 +83,7 @@ nav:
           - docs/reference/services.md
           - docs/reference/programs.md
           - docs/reference/servers.md
+          - docs/reference/races.md
           - docs/reference/containers.md
           - docs/reference/steps.md
           - docs/reference/crashes.md

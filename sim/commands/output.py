@@ -62,6 +62,7 @@ class Size(TypedDict):
     operations: int
     duration_ns: int
     events: int
+    stalls: NotRequired[int]
 
 
 class Traffic(TypedDict):

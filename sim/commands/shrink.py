@@ -131,4 +131,5 @@ def _size(size: ScenarioSize) -> output.Size:
         "operations": size.operations,
         "duration_ns": size.duration_ns,
         "events": size.events,
+        "stalls": size.stalls,
     }

@@ -1,5 +1,6 @@
 """The `stall` fault, which finds thread races in Linux programs. `sim.programs.linux.stalls` carries it out."""
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -21,7 +22,7 @@ FIRST_CREDIT_NS: Final = 100 * MS
 """The time that a node can stall before `share` limits it."""
 _LONGEST = {200 * US: 1, 5 * MS: 2, 30 * MS: 4, 1 * SECOND: 2}
 _PLACES: dict[Places, int] = {"any": 2, "calls": 1, "atomics": 2}
-_PLACE = r"^([a-z_0-9]+|.+\+0x[0-9a-f]+)$"
+_PLACE = re.compile(r"[a-z_0-9]+|.+\+0x[0-9a-f]+")
 
 
 class ListedStall(pydantic.BaseModel):
@@ -35,7 +36,7 @@ class ListedStall(pydantic.BaseModel):
     """The earliest time of the stall, counted from the start of the fault."""
     thread: Annotated[int, Field(strict=True, ge=1)] | None = None
     """The thread's id. By default, the first thread that reaches the place stalls."""
-    place: Annotated[str, Field(pattern=_PLACE)]
+    place: str
     """A system call, such as `write`, or the file offset of an atomic instruction, such as `libc.so.6+0x8c0d5`."""
     nth: Annotated[int, Field(strict=True, ge=1)] = 1
     """Stall at the nth time that the thread reaches the place within one instant of the simulation."""
@@ -45,6 +46,13 @@ class ListedStall(pydantic.BaseModel):
     """The duration of the stall."""
     function: str = ""
     """The function that the thread was in. It only informs the reader."""
+
+    @pydantic.field_validator("place")
+    @classmethod
+    def _is_place(cls, place: str) -> str:
+        if not _PLACE.fullmatch(place):
+            raise ValueError(f"expected a system call, or an offset such as libc.so.6+0x8c0d5, found {place!r}")
+        return place
 
 
 @dataclass(frozen=True)
@@ -85,7 +93,7 @@ class Stall(Fault):
     places: Places | None = None
     """Where a thread stalls: on its way into system `calls`, at `atomics`, or at `any`. By default the seed chooses."""
     longest: Duration | None = None
-    """The longest stall. Longer stalls are rarer. By default the seed chooses 200us, 5ms, 30ms or 1s."""
+    """The longest stall. By default the seed chooses 200us, 5ms, 30ms or 1s."""
     share: Probability = 100_000_000
     """The stalls of a node add up to at most this share of the fault's duration, plus 100ms and one `longest`."""
     seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] | None = None

@@ -55,6 +55,8 @@ class Waiter(NamedTuple):
 
 
 class Deadlock(NamedTuple):
+    """Without `has_cycle`, all threads of the program wait, but the owners of their locks are unknown."""
+
     program: str
     since_ns: int
     waiters: tuple[Waiter, ...]
@@ -199,7 +201,7 @@ def _takes_lock(thread: Thread) -> bool:
 
 
 def _is_inside(thread: Thread, functions: re.Pattern[str]) -> bool:
-    """This reads the symbols of the mapped files, so cheaper tests come first."""
+    """Reads the symbols of the mapped files, so cheaper tests come first."""
     return any(functions.search(frame.function) for frame in thread.process.space.code.stack(thread.real, 4))
 
 

@@ -25,6 +25,7 @@ _RUNTIME_FUNCTION = re.compile(
     r"|<?(std|core|alloc|__gnu_cxx|parking_lot|parking_lot_core)::|__|pthread_|x?_cgo_|crosscall|threadentry$"
 )
 """The standard libraries of Go, Rust, C++ and C, which are linked into the program's own file."""
+_OF_LEAF = FrameRule(from_rbp=False, offset=8, rbp_at=None)
 
 
 @dataclass(eq=False)
@@ -105,11 +106,12 @@ class MappedCode:
         address, rsp, rbp = real.frame_registers
         read = real.memory.read
         with suppress(Errno):
-            for _ in range(depth):
+            for number in range(depth):
                 if (location := self.locate(address)) is None:
                     return
                 yield location
-                if (rule := location.rule) is None:
+                is_cloning = number == 0 and location.function == "clone"  # glibc's tables end before its call
+                if (rule := location.rule or (_OF_LEAF if is_cloning else None)) is None:
                     return
                 rsp = (rbp if rule.from_rbp else rsp) + rule.offset
                 if rule.rbp_at is not None:

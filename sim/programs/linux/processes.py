@@ -19,6 +19,7 @@ from sim.programs.linux.calls import ERESTARTSYS, Blocking, Errno, Int, Unsuppor
 from sim.programs.linux.fs import vfs
 from sim.programs.linux.fs.host_fs import host_node
 from sim.programs.linux.mapped_code import CodeMapping
+from sim.programs.linux.spinning import note_openmp
 from sim.programs.linux.tasks import INIT, NAME_SIZE, AddressSpace, Process, Thread, wake_all
 from sim.programs.linux.x86_64 import layout, loader
 from sim.programs.linux.x86_64.abi import Sigaction
@@ -60,6 +61,8 @@ def sys_clone(thread: Thread, flags: int, stack: int, parent_tid: int, child_tid
     if flags & _VM:
         process.space = parent.space
     child = Thread(process, real, kernel.next_id() if is_thread else process.pid, thread.credentials)
+    if is_thread:
+        note_openmp(thread)
     child.mask = thread.mask
     child.name = thread.name
     child.settings = dict(thread.settings)

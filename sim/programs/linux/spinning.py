@@ -5,6 +5,7 @@ follows from its loop (x86_64/cycles.py) and the seed alone.
 """
 
 import os
+import re
 from typing import TYPE_CHECKING, Final
 
 from sim.programs.linux.calls import Blocking, Stuck
@@ -26,7 +27,9 @@ _FIRST_LOOK_MIN, _FIRST_LOOK_MAX = 1 * MS, 500 * MS
 _COMPUTING_PER_STEP = 50 * US  # keeps the single steps a fraction of a long computation
 _ACCOUNTING_PERIOD = 1 * MS  # so often a spinning thread's processor time is added up
 _LOOKS_AMONG_SPINNERS = 200  # so often a spinner tries in vain for a lock that another takes in each round
+_CREATOR_DEPTH = 5  # from clone to the caller of pthread_create
 _WAITS_FOR_THREADS = {CALL_NUMBERS[name] for name in ("futex", "wait4", "waitid", "pause", "rt_sigsuspend")}
+_OPENMP = re.compile(r"lib[gi]?omp5?[.-]")
 
 
 class Spinners:
@@ -91,7 +94,7 @@ class Spinners:
         return cycle
 
     def _await_stalled_threads(self, thread: Thread) -> Blocking[None]:
-        """A loop that cannot be proved to spin may still wait for a stalled thread, which is not the program's fault."""
+        """A loop that cannot be proved to spin may still be waiting for a stalled thread."""
         kernel = self._kernel
         kernel.note(
             f"spin beside a stall in {thread.process.executable}",
@@ -154,6 +157,20 @@ class Spinners:
             return False
         return not any(other.process.cpu_alarms for other in threads) and all(
             other is thread or other in self.waiting or other.number in _WAITS_FOR_THREADS for other in threads
+        )
+
+
+def note_openmp(creator: Thread) -> None:
+    """Say what to set if OpenMP starts a thread. Its barriers spin for a limited time, which is no cycle."""
+    code = creator.process.space.code
+    if any(_OPENMP.match(mapping.name) for mapping in code.mappings) and any(
+        _OPENMP.match(frame.mapping.name) for frame in code.stack(creator.real, _CREATOR_DEPTH)
+    ):
+        program = os.path.basename(creator.process.executable)
+        creator.kernel.note(
+            f"OpenMP in {program}",
+            f"{program} computes with several OpenMP threads, whose barriers make the run slow; give it one thread, "
+            "with OMP_NUM_THREADS=1 or its own option, or else set KMP_BLOCKTIME=0 and OMP_WAIT_POLICY=passive",
         )
 
 

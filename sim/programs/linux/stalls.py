@@ -14,6 +14,7 @@ import heapq
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
+from difflib import get_close_matches
 from types import GeneratorType
 from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 from weakref import WeakKeyDictionary
@@ -394,6 +395,16 @@ class ListedStaller(Staller):
                     breakpoints.add_generated({at: code})
             breakpoints.set(memory, (address for address in addresses if watched.hits[address] < HITS_MAX))
 
+    def end(self) -> None:
+        super().end()
+        for place in self._due:
+            is_known = "+" in place or place in CALL_NUMBERS
+            self._world.notes[f"stall at {place}"] = (
+                f"a listed stall at {place} was not made on {self._node.name}, because its thread did not get there"
+                if is_known
+                else f"a listed stall names {place!r}, which is no system call{_nearest_call(place)}"
+            )
+
     def _take(self, thread: Thread, place: str, nth: int) -> _Choice | None:
         for stall in self._due.get(place, ()):
             if stall.thread in (None, thread.tid) and stall.nth == nth:
@@ -413,6 +424,10 @@ class ListedStaller(Staller):
         return _place_of(thread, address) in self._due or (
             self._witness is not None and self._witness.is_watching(thread)
         )
+
+
+def _nearest_call(name: str) -> str:
+    return "".join(f", did you mean {call!r}?" for call in get_close_matches(name, CALL_NUMBERS, 1))
 
 
 def _place_of(thread: Thread, address: int) -> str:

@@ -305,6 +305,10 @@ class Composer:
     def _report(self, planned: Planned, outcome: str, detail: str) -> None:
         if outcome in self._excusable and self._world.has_seen_fault:
             outcome = "excused"
+            if set().union(*self._world.fault_kinds.values()) == {"stall"}:
+                self._world.notes["tests under stalls"] = (
+                    "a test failed while threads stalled, which may show a race; `tests.must_pass: always` counts that"
+                )
         self._last_outcome = outcome
         self._has_failed |= outcome != "passed"
         self._has_lost_driver |= planned.kind in DRIVERS and outcome not in ("passed", "failed")

@@ -21,6 +21,7 @@ from sim.explore.sweeps.sweep import sweep
 from sim.explore.workers import worker
 from sim.programs import freezing
 from sim.programs.python.channel import Channel
+from sim.world.quantities import DURATION
 from sim.world.units import MS, SECOND
 from tests.programs.containers.building import base, write_layout
 from tests.programs.containers.test_composer import with_commands
@@ -136,6 +137,16 @@ def test_threads_and_all_kinds_of_memory_are_copied_and_nothing_is_left(snapshot
     assert_same(snapshots, runs)
     snapshots.close()
     assert (children(), len(os.listdir("/proc/self/fd"))) == before
+
+
+def test_breakpoints_and_stalls_are_copied(snapshots, project, echo):
+    project.write(memory=MEMORY)
+    stall = {"at": "0s", "stall": {"places": "any", "longest": "300ms", "share": "100%"}}
+    options = {"systems": {"s": system(command="python -S /app/memory.py")}, "workload": [], "faults": [stall]}
+    runs = [(echo(**options, reseed=[{"at": "1s", "seed": seed}]), 1) for seed in range(4)]
+    stalls = sim.run(*runs[0]).plan[0]["stall"]["only"]
+    assert {DURATION.parse(stall["at"]) > SECOND for stall in stalls} == {False, True}
+    assert_same(snapshots, runs)
 
 
 @needs_servers

@@ -80,7 +80,7 @@ class Binary:
         return b"" if section is None else self._data[section.sh_offset : section.sh_offset + section.sh_size]
 
     def go_line(self, offset: int) -> tuple[str, int]:
-        """Return the file and line of Go code. For code that was inlined from another file, return those of the call."""
+        """Return the file and line of Go code. For code inlined from another file, return those of the call."""
         start = self._sections[b".gopclntab"].sh_offset
         units, files, values = (start + at for at in _GO_LINE_TABLES.unpack_from(self._data, start))
         description, span = next((at, span) for at, _, span in self._go_descriptions() if offset in span)

@@ -52,7 +52,7 @@ class NumberReader:
 
 
 def frame_rule(section: bytes, description: int, distance: int) -> FrameRule | None:
-    """Return the rule `distance` bytes into the function whose FDE begins at `description`, or None if there is none."""
+    """Return the rule `distance` bytes into the function whose FDE begins at `description`, if it has one."""
     try:
         own = NumberReader(section, description)
         own_end = description + 4 + own.fixed(4)
@@ -71,7 +71,8 @@ def frame_rule(section: bytes, description: int, distance: int) -> FrameRule | N
         return None
 
 
-def _interpret(program: NumberReader, distance: int, data_unit: int) -> FrameRule | None:
+def _interpret(program: NumberReader, distance: int, data_unit: int) -> FrameRule | None:  # noqa: C901
+    """One branch for each call frame instruction."""
     register, offset = _RSP, 0
     saved: dict[int, int] = {}
     remembered = []

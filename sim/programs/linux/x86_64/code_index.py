@@ -143,7 +143,8 @@ def _demangled(name: str) -> str:
         while length := re.compile(r"(\d+)_?").search(name, at):
             at = length.end() + int(length[1])
             parts.append(name[length.end() : at])
-        return "::".join(filter(None, parts[:4])) or name
+        is_generic = name.startswith("_RI")  # the paths of its arguments follow its own
+        return "::".join(filter(None, parts[:4] if is_generic else parts)) or name
     if not name.startswith("_Z"):
         return name
     at, parts = 2, []
