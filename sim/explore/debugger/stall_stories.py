@@ -9,6 +9,7 @@ from sim.execution.running import Running
 from sim.explore.case import SeededScenario
 from sim.faults.stall import ListedStall
 from sim.programs.linux.calls import Errno
+from sim.programs.linux.clocks import LEAD_MAX
 from sim.programs.linux.mapped_code import Location
 from sim.programs.linux.source_lines import frame_of
 from sim.programs.linux.stalls import WITNESSES
@@ -41,6 +42,7 @@ class _Story:
     frame: Frame
     subject: int
     """The address that its atomic instruction names, or the first argument of its call."""
+    goroutine: int
     ended_ns: int | None = None
     during: dict[tuple[Thread, str], _Sighting] = field(default_factory=dict)
     afterwards: dict[tuple[Thread, str], _Sighting] = field(default_factory=dict)
@@ -49,15 +51,20 @@ class _Story:
         now = thread.kernel.machine.world.now
         return thread.kernel is self.thread.kernel and (self.ended_ns is None or now <= self.ended_ns + _AFTERMATH_NS)
 
+    def _name(self, other: Thread) -> str:
+        return "another goroutine" if other is self.thread else f"thread {other.tid}"
+
     def sentence(self) -> str:
         stall = self.stall
         call = f", on its way into {stall.place}" if stall.place in CALL_NAMES.values() else ""
+        lasted_ns = stall.for_ if self.ended_ns is None else self.ended_ns - self.at_ns
+        is_cut_short = lasted_ns < stall.for_ - LEAD_MAX  # by the end of the fault
         text = (
             f"at {format_ns(self.at_ns)} on {stall.node}, thread {stall.thread} stood still for "
-            f"{format_ns(stall.for_)} in {_in_words(self.frame)}{call}"
+            f"{format_ns(lasted_ns if is_cut_short else stall.for_)} in {_in_words(self.frame)}{call}"
         )
         sightings = sorted((self.during or self.afterwards).values(), key=lambda sighting: -sighting.closeness)
-        runs = [f"thread {other.thread.tid} ran {_in_words(other.frame)}" for other in sightings[:_OTHERS_MAX]]
+        runs = [f"{self._name(other.thread)} ran {_in_words(other.frame)}" for other in sightings[:_OTHERS_MAX]]
         if not runs:
             return f"{text}; no other thread of that node was seen in the program's own code meanwhile"
         return f"{text}, {'while' if self.during else 'and then'} {' and '.join(runs)}"
@@ -88,7 +95,9 @@ class _Witness:
         if len(self.stories) < _STALLS_MAX:
             frame = _python_frame(thread) or self._own_frame(thread) or Frame(stall.function or stall.place)
             now = thread.kernel.machine.world.now
-            self.stories.append(_Story(thread, stall, now, frame, _subject(thread, is_call=is_call)))
+            self.stories.append(
+                _Story(thread, stall, now, frame, _subject(thread, is_call=is_call), _goroutine(thread))
+            )
             self._python_frames.clear()
 
     def on_resume(self, thread: Thread) -> None:
@@ -100,8 +109,8 @@ class _Witness:
         for story in (story for story in self.stories if story.is_open(thread)):
             if (frame := self._frame(thread)) is None:
                 return
-            if thread is story.thread and frame.function == story.frame.function:
-                continue  # otherwise it may be running another goroutine
+            if _goroutine(thread) == story.goroutine and (story.goroutine or thread is story.thread):
+                continue
             is_same_lock = not is_call and _subject(thread, is_call=False) == story.subject
             is_same_file = is_call and _subject(thread, is_call=True) == story.subject
             sighting = _Sighting(2 if is_same_lock or is_same_file else 0 if is_call else 1, thread, frame)
@@ -132,6 +141,12 @@ def _python_frame(thread: Thread) -> Frame | None:
             frames = stacks_of(thread.process, native=False).get(thread.tid, [])
             return next(iter([frame for frame in frames if not frame.is_standard] or frames), None)
     return None
+
+
+def _goroutine(thread: Thread) -> int:
+    """Return the address of the running goroutine, which Go keeps in r14, or 0 in other code."""
+    location = thread.process.space.code.locate(thread.real.register("rip"))
+    return thread.real.register("r14") if location and location.mapping.index.is_go(location.offset) else 0
 
 
 def _subject(thread: Thread, *, is_call: bool) -> int:

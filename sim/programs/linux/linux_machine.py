@@ -56,6 +56,8 @@ class LinuxMachine(Machine):
         def end() -> None:
             self._use_staller(None)
             staller.end()
+            if staller.witness is not None and self.kernel is not None:
+                self.kernel.staller = staller  # the witness follows the threads that resume now
             if staller.stalled and self.kernel is not None:
                 self.kernel.observer.on_runnable()
 

@@ -11,6 +11,7 @@ first runs in that instant.
 """
 
 import heapq
+import re
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
@@ -42,6 +43,7 @@ _CALLS_PER_SAMPLE = 4  # only so many calls are considered, because finding the 
 _CALLS_PER_HIT, _FIRST_HITS = 4, 200  # these bound what breakpoints cost
 _RUNTIME_PENALTY = 16
 _GENERATED_SCAN_CALLS_MIN = 200
+_CPYTHON = re.compile(r"(lib)?python3")  # of the C library's locks, it uses mutexes for the GIL and semaphores for Lock
 _SUBJECTS_MAX = 100_000
 _SLEEPS = {CALL_NUMBERS["nanosleep"], CALL_NUMBERS["clock_nanosleep"]}  # a stall there is only a longer sleep
 
@@ -85,7 +87,7 @@ class Staller:
         self._began_ns = self._instant = self._world.now
         self._arrivals: Counter[tuple[int, int]] = Counter()  # by thread, and the address or the number of the call
         self._watched: WeakKeyDictionary[AddressSpace, _Watched] = WeakKeyDictionary()
-        self._witness = WITNESSES.get(self._world)
+        self.witness = WITNESSES.get(self._world)
         self._uses_calls = self._uses_atomics = True
         self.stalled: dict[Thread, None] = {}
         self._has_ended = False
@@ -142,7 +144,7 @@ class Staller:
                         f"{mapping.path} has damaged ELF tables, so no thread stalls at its atomic instructions",
                     )
             self._set_breakpoints(thread, watched, new, is_new_instant=is_new_instant)
-        if self._witness is not None and not watched.is_fully_set and self._witness.is_watching(thread):
+        if self.witness is not None and not watched.is_fully_set and self.witness.is_watching(thread):
             watched.is_fully_set = True
             unhit = space.breakpoints.instructions.keys() - space.breakpoints.are_set - watched.hits.keys()
             space.breakpoints.set(thread.real.memory, sorted(unhit))
@@ -153,9 +155,9 @@ class Staller:
             return False
         key = (thread.tid, thread.number)
         nth = self._arrivals[key] = self._arrivals[key] + 1
-        if self._witness is not None:
-            self._witness.on_arrival(thread, is_call=True)
-        if (choice := self._at_call(thread, nth)) is None:
+        if self.witness is not None:
+            self.witness.on_arrival(thread, is_call=True)
+        if self._has_ended or (choice := self._at_call(thread, nth)) is None:
             return False
         self._record(thread, self._describe(thread, CALL_NAMES[thread.number], nth, choice), is_call=True)
         thread.call = self.stall_before_call(thread, choice.duration_ns, handler)
@@ -173,9 +175,10 @@ class Staller:
         key = (thread.tid, address)
         nth = self._arrivals[key] = self._arrivals[key] + 1
         watched.hits[address] += 1
-        if self._witness is not None:
-            self._witness.on_arrival(thread, is_call=False)
-        if (choice := self._at_atomic(thread, watched, address, nth)) is not None:
+        if self.witness is not None:
+            self.witness.on_arrival(thread, is_call=False)
+        choice = None if self._has_ended else self._at_atomic(thread, watched, address, nth)
+        if choice is not None:
             self._record(thread, self._describe(thread, _place_of(thread, address), nth, choice), is_call=False)
             thread.call = self.stall(thread, choice.duration_ns)
         stays = watched.hits[address] < HITS_MAX and self._keeps(thread, watched, address)
@@ -206,8 +209,8 @@ class Staller:
     def _record(self, thread: Thread, stall: ListedStall, *, is_call: bool) -> None:
         self._order.on_stall(stall)
         self._world.record_event(self._node, Stalled(thread.tid, stall.function, stall.place, stall.for_))
-        if self._witness is not None:
-            self._witness.on_stall(thread, stall, is_call=is_call)
+        if self.witness is not None:
+            self.witness.on_stall(thread, stall, is_call=is_call)
 
     def stall(self, thread: Thread, duration_ns: int) -> Blocking[None]:
         """Signals wait until the stall is over, as they do for a thread that has no processor."""
@@ -221,8 +224,8 @@ class Staller:
         finally:
             clock.cancel(alarm)
             del self.stalled[thread]
-        if self._witness is not None:
-            self._witness.on_resume(thread)
+        if self.witness is not None:
+            self.witness.on_resume(thread)
 
     def stall_before_call(self, thread: Thread, duration_ns: int, handler: Handler) -> Blocking[int]:
         yield from self.stall(thread, duration_ns)
@@ -304,11 +307,17 @@ class DrawingStaller(Staller):
     def _at_atomic(self, thread: Thread, watched: _Watched, address: int, nth: int) -> _Choice | None:
         code = thread.process.space.code
         caller = code.own_frame(thread.real, _CALLER_DEPTH)
-        self._is_own = caller is not None or code.locate(address) is None
+        location = code.locate(address)
+        is_in_python = caller is not None and _CPYTHON.match(caller.mapping.name) is not None
+        is_gil = is_in_python and location is not None and not location.is_own and "sem_" not in location.function
+        self._is_own = location is None or (caller is not None and not is_gil)
         watched.scores[address] += 1 if self._is_own else _RUNTIME_PENALTY
         if not _has_rivals(thread) or (self._needs_sharing and not self._is_shared(_operand_of(thread), thread)):
             return None
-        duration_ns = self._draw((address, 0 if caller is None else caller.offset), 1, is_own=self._is_own)
+        is_in_go = caller is not None and caller.mapping.index.is_go(caller.offset)
+        is_timesliced = is_in_python or (is_in_go and thread.kernel.cpus == 1)
+        site = (address, 0 if caller is None else caller.offset)
+        duration_ns = self._draw(site, 1, is_own=self._is_own, is_timesliced=is_timesliced)
         return _Choice(duration_ns, after=bool(self._stream.below(2))) if duration_ns else None
 
     def _is_shared(self, subject: object, thread: Thread) -> bool:
@@ -329,8 +338,11 @@ class DrawingStaller(Staller):
     def _on_lifted(self, watched: _Watched, address: int) -> None:
         heapq.heappush(watched.resting, (watched.scores[address], address))
 
-    def _draw(self, key: tuple[int, int], chances: int, *, is_own: bool) -> int:
-        """Return the duration of a stall at a site, or 0."""
+    def _draw(self, key: tuple[int, int], chances: int, *, is_own: bool, is_timesliced: bool = False) -> int:
+        """Return the duration of a stall at a site, or 0.
+
+        If a site `is_timesliced`, its runtime lets nothing else run before a time slice is over, so stalls are long.
+        """
         site = self._sites.get(key) or self._sites.setdefault(key, _Site())
         site.arrivals += 1
         is_rare = site.arrivals <= _RARE_ARRIVALS_MAX
@@ -344,7 +356,7 @@ class DrawingStaller(Staller):
             return 0
         site.stalls += 1
         longest_ns = self._order.longest_ns if is_own else min(self._order.longest_ns, FIRST_CREDIT_NS // 4)
-        duration_ns = self._stream.between(1, longest_ns)
+        duration_ns = self._stream.between(max(1, longest_ns * 3 // 4) if is_timesliced else 1, longest_ns)
         duration_ns = duration_ns // US * US or duration_ns
         self._credit_ns -= max(duration_ns, _CHARGE_NS_MIN)
         return duration_ns
@@ -422,7 +434,7 @@ class ListedStaller(Staller):
 
     def _keeps(self, thread: Thread, watched: _Watched, address: int) -> bool:
         return _place_of(thread, address) in self._due or (
-            self._witness is not None and self._witness.is_watching(thread)
+            self.witness is not None and self.witness.is_watching(thread)
         )
 
 

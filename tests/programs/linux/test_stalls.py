@@ -152,7 +152,7 @@ def test_stalls_go_on_after_a_crash_behind_a_call(races):
     crash = {"after": {"call": "write", "nth": 20}, "for": "100ms", "crash": {"nodes": "n1"}}
     options = {"folder": binary.parent, "duration": "5s", "faults": [{"at": "0s", "stall": EAGER}, crash]}
     first, again = (on_node([binary, "lock-order-log", "fixed"], **options) for _ in range(2))
-    restart_ns = next(fault.heal_ns for fault in first.faults if fault.kind == "crash")
+    restart_ns = next(fault.heal_ns for fault in first.fired if fault.kind == "crash")
     assert {DURATION.parse(stall["at"]) > restart_ns for stall in stalls_of(first)} == {False, True}
     assert (output(first), first.fingerprint) == (["done"], again.fingerprint)
 
