@@ -43,7 +43,9 @@ class FaultExposure:
     def _nodes_met(self, fault: Fired, span: FaultSpan) -> set[str]:
         """A `stall` has not tested a node on which no thread stalled, such as one with a single thread."""
         met = self._work.nodes_met(span, self._world.now)
-        return met & fault.acted_on if isinstance(fault.fault, Stall) else met
+        if not isinstance(fault.fault, Stall):
+            return met
+        return {name for name in fault.acted_on if name in met or self._world.nodes[name].is_client}
 
     def by_system(self) -> tuple[Exposure, ...]:
         """Return a row for each system, and one for the clients if a fault has hit them alone."""
@@ -80,6 +82,9 @@ class FaultExposure:
             if self._scenario.jobs_start == "ready" or self._scenario.count_from == "boot":
                 advice = "let the faults come sooner, or try other seeds"
             yield f"every fault came after {' and '.join(self._ended)} had ended; {advice}"
+        elif self._scenario.tests is not None and self._stalls_only_clients():
+            if not any(fault.acted_on for fault, _, _ in self._faults):
+                yield "no fault met any work, because no thread of the tests stalled; try other seeds"
         elif not self._work.has_stimuli and self._scenario.tests is not None:
             yield "no fault met any work, because the tests exchanged no data with any system"
         elif self._all_precede(history):
@@ -91,6 +96,13 @@ class FaultExposure:
         elif self.has_only_drawn_faults and not any(self._counts(span, met) for _, span, met in self._faults):
             advice = "try other seeds, or give the programs more to do"
             yield f"no fault met any work: the systems were idle whenever a fault hit them; {advice}"
+
+    def _stalls_only_clients(self) -> bool:
+        """Whether the tests themselves are searched for races, as those of a library are."""
+        return all(
+            isinstance(fault.fault, Stall) and all(self._world.nodes[name].is_client for name in span.targets)
+            for fault, span, _ in self._faults
+        )
 
     def _counts(self, span: FaultSpan, met: Collection[str]) -> bool:
         return bool(met) or (span.kind in _RESTARTS and self._work.lies_between_work(span))

@@ -63,11 +63,15 @@ class _Story:
             f"at {format_ns(self.at_ns)} on {stall.node}, thread {stall.thread} stood still for "
             f"{format_ns(lasted_ns if is_cut_short else stall.for_)} in {_in_words(self.frame)}{call}"
         )
-        sightings = sorted((self.during or self.afterwards).values(), key=lambda sighting: -sighting.closeness)
+        closest = max((seen.closeness for seen in (*self.during.values(), *self.afterwards.values())), default=0)
+        during, afterwards = (
+            [seen for seen in part.values() if seen.closeness == closest] for part in (self.during, self.afterwards)
+        )
+        sightings = during or afterwards
         runs = [f"{self._name(other.thread)} ran {_in_words(other.frame)}" for other in sightings[:_OTHERS_MAX]]
         if not runs:
             return f"{text}; no other thread of that node was seen in the program's own code meanwhile"
-        return f"{text}, {'while' if self.during else 'and then'} {' and '.join(runs)}"
+        return f"{text}, {'while' if during else 'and then'} {' and '.join(runs)}"
 
 
 def stall_stories(case: SeededScenario) -> tuple[str, ...]:
@@ -86,7 +90,7 @@ class _Witness:
     def __init__(self) -> None:
         self.stories: list[_Story] = []
         self._frames: dict[Location, Frame] = {}
-        self._python_frames: dict[Thread, Frame | None] = {}
+        self._python_frames: dict[tuple[Thread, bool], Frame | None] = {}
 
     def is_watching(self, thread: Thread) -> bool:
         return any(story.is_open(thread) for story in self.stories)
@@ -107,23 +111,24 @@ class _Witness:
 
     def on_arrival(self, thread: Thread, *, is_call: bool) -> None:
         for story in (story for story in self.stories if story.is_open(thread)):
-            if (frame := self._frame(thread)) is None:
-                return
             if _goroutine(thread) == story.goroutine and (story.goroutine or thread is story.thread):
                 continue
             is_same_lock = not is_call and _subject(thread, is_call=False) == story.subject
             is_same_file = is_call and _subject(thread, is_call=True) == story.subject
+            if (frame := self._frame(thread, is_same_lock=is_same_lock)) is None:
+                return
             sighting = _Sighting(2 if is_same_lock or is_same_file else 0 if is_call else 1, thread, frame)
             seen = story.during if story.ended_ns is None else story.afterwards
             key = (thread, "" if story.ended_ns is None else frame.function)
             if key not in seen or sighting.closeness >= seen[key].closeness:
                 seen[key] = sighting
 
-    def _frame(self, thread: Thread) -> Frame | None:
-        """Python's frames take a core file, so they are read once for each thread and stall."""
-        if thread not in self._python_frames:
-            self._python_frames[thread] = _python_frame(thread)
-        return self._python_frames[thread] or self._own_frame(thread)
+    def _frame(self, thread: Thread, *, is_same_lock: bool) -> Frame | None:
+        """Python's frames take a core file, so they are read at most twice for each thread and stall."""
+        key = (thread, is_same_lock)
+        if key not in self._python_frames:
+            self._python_frames[key] = _python_frame(thread)
+        return self._python_frames[key] or self._own_frame(thread)
 
     def _own_frame(self, thread: Thread) -> Frame | None:
         location = thread.process.space.code.own_frame(thread.real, _DEPTH)

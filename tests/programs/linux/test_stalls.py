@@ -137,6 +137,7 @@ def test_a_test_command_that_fails_under_stalls_is_a_failure_or_has_a_note(races
         for rule in ("always", "after-faults")
     )
     failure = first_failure(strict)
+    assert "pass" in {run(strict, seed).verdict for seed in range(1, 9)}
     assert "test-commands" in [verdict.check for verdict in failure.checks if verdict.status == "fail"]
     assert any("must_pass: always" in " ".join(run(lenient, seed).notes) for seed in range(1, 20))
 
