@@ -181,7 +181,7 @@ def _cycles(holders: Mapping[Thread, _Holder]) -> Iterator[list[Thread]]:
 
 def _is_parked(process: Process) -> bool:
     """Return whether only a signal from outside can ever make the process run again."""
-    has_timer = any(timer.is_armed for timer in (*process.timers.values(), *process.itimers.values()))
+    has_timer = any(timer.remaining() for timer in (*process.timers.values(), *process.itimers.values()))
     has_children = any(child.status is None for child in process.children)
     return not (has_timer or has_children) and all(
         _waits_for_ever(thread) and thread.futex is not None and thread.futex[0] is process.space

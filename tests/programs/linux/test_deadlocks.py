@@ -52,8 +52,10 @@ def test_a_restart_does_not_hide_a_deadlock(tmp_path):
         void *other(void *_) { pthread_mutex_lock(&b); usleep(1000); pthread_mutex_lock(&a); }
         int main() { pthread_t t; pthread_mutex_lock(&a); pthread_create(&t, 0, other, 0); usleep(1000);
             pthread_mutex_timedlock(&b, &never); }""",
+        """pthread_mutex_t m; void wake(int _) { pthread_mutex_unlock(&m); }
+        int main() { signal(SIGALRM, wake); alarm(100); pthread_mutex_lock(&m); pthread_mutex_lock(&m); }""",
     ],
-    ids=["an idle pool", "a slow holder", "a timeout"],
+    ids=["an idle pool", "a slow holder", "a timeout", "an alarm"],
 )
 def test_a_wait_that_can_end_is_no_deadlock(tmp_path, source):
     assert deadlock([compile_c(source, tmp_path)], tmp_path) is None
