@@ -118,7 +118,7 @@ class Stall(Fault):
         return self.model_copy(update={"nodes": selector_for_replay(self.nodes, context.resolved_nodes[0])})
 
     def inject(self, world: World, context: FaultContext) -> Heal | None:
-        machines = {
+        machines: dict[str, _Machine] = {
             name: node.machine
             for name, node in world.nodes.items()
             if isinstance(node.machine, _Machine) and not node.machine.is_stalling
