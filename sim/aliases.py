@@ -14,6 +14,7 @@ MOVED = {
     "checks.formats.segments": "checks.formats.fast.segments",
     "checks.formats.value_texts": "checks.formats.fast.value_texts",
     "deploy": "execution.deploy",
+    "explore.debugger.unwinding": "programs.linux.unwinding",
     "files": "output.files",
     "identity": "execution.identity",
     "imports": "execution.imports",
