@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Annotated, ClassVar, Final, Literal, Protocol, Self, runtime_checkable
+from typing import Annotated, ClassVar, Final, Literal, Protocol, Self, cast, runtime_checkable
 
 import pydantic
 from pydantic import Field
@@ -118,8 +118,8 @@ class Stall(Fault):
         return self.model_copy(update={"nodes": selector_for_replay(self.nodes, context.resolved_nodes[0])})
 
     def inject(self, world: World, context: FaultContext) -> Heal | None:
-        machines: dict[str, _Machine] = {
-            name: node.machine
+        machines = {
+            name: cast("_Machine", node.machine)
             for name, node in world.nodes.items()
             if isinstance(node.machine, _Machine) and not node.machine.is_stalling
         }

@@ -265,6 +265,18 @@ def test_a_scan_is_cached_and_a_damaged_entry_is_replaced(tmp_path, monkeypatch)
     assert (len(index().atomics), len(scans)) == (1, 2)
 
 
+@pytest.mark.parametrize(
+    ("symbol", "name"),
+    [
+        ("_ZN5races10over_limit17h7e5b0a1fbca10eeaE", "races::over_limit"),
+        ("_RNvMs1_NtCsjrHSEGnQ3l9_3std4syncNtB5_5Mutex4lock", "std::sync::Mutex::lock"),
+        ("_ZNSt5mutex4lockEv", "std::mutex::lock"),
+    ],
+)
+def test_a_mangled_symbol_is_shown_as_its_path(symbol, name):
+    assert code_index.CodeIndex(starts=[0], ends=[1], names=[symbol.encode()]).function_at(0) == name
+
+
 # Shrinking and explaining.
 
 

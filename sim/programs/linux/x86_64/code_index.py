@@ -139,7 +139,7 @@ def _demangled(name: str) -> str:
     """Give the path of a name of C++ or Rust, up to its first template argument."""
     if name.startswith("_R"):
         at, parts = 0, []
-        name = re.sub(r"(?<=C)s\w*?_|B\w?\w?_", "", name)  # hashes of crates, and references to earlier parts
+        name = re.sub(r"(?<=[CMX])s[^\W_]*_|B\w?\w?_", "", name)  # disambiguators, and references to earlier parts
         while length := re.compile(r"(\d+)_?").search(name, at):
             at = length.end() + int(length[1])
             parts.append(name[length.end() : at])
