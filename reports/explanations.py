@@ -29,10 +29,7 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         _show_attribution(out, explanation.attribution, explanation.origin_ns)
     elif explanation.trials is not None:
         _show_trials(out, explanation.trials, explanation.origin_ns)
-    if explanation.stalls:
-        out.print(Text("  the stalls that matter, in a run that has no others", "bold"))
-    for sentence in explanation.stalls:
-        out.print(Text(f"    {escape_invisible(sentence)}"), soft_wrap=True)
+    _show_stalls(out, explanation.stalls)
     if not explanation.verdict.is_of("verify") or explanation.findings is None:  # no record leads to an assertion
         out.print(f"  how it came about ({len(explanation.causal_trace)} of {explanation.events:,} events)")
         _show_causal_trace(out, explanation)
@@ -49,6 +46,13 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
     out.print(Text.assemble(("FAIL", "bold red"), f"  {explanation.verdict.detail}"))
     for text in explanation.verdict.because if any(map(explanation.verdict.is_of, ("verify", "deadlock"))) else ():
         out.print(Text(f"      {escape_invisible(text)}"))
+
+
+def _show_stalls(out: Console, sentences: tuple[str, ...]) -> None:
+    if sentences:
+        out.print(Text("  the stalls that matter, in a run that has no others", "bold"))
+    for sentence in sentences:
+        out.print(Text(f"    {escape_invisible(sentence)}"), soft_wrap=True)
 
 
 def _show_trials(out: Console, trials: FaultTrials, origin_ns: int) -> None:
