@@ -216,7 +216,7 @@ class _Campaign:
 
     def _left_out(self, recorded: Outcome) -> Iterator[str]:
         scenario = self._loaded.scenario
-        if scenario.faults or scenario.nemesis:
+        if len(scenario.faults) > len(self._base.faults) or scenario.nemesis:
             yield "the scenario's own `faults` and `nemesis`"
         writers = {step.node for step in recorded.steps if step.kind == "file"}
         if stores := sorted({self._systems[node] for node in self._stores & writers}):
@@ -252,6 +252,7 @@ class _Campaign:
         if faults[0].from_ns <= snapshot_ns or snapshot_ns < 0:
             snapshot_ns = BOOTED
         can_branch = snapshot_ns != BOOTED or self._loaded.scenario.count_from == "ready"
+        can_branch &= not self._base.faults  # a snapshot's run has no faults
         records_steps = self._test.depth > 1 and len(faults) == 1
         return Trial(case, self._base if can_branch else None, snapshot_ns, records_steps, self._id)
 
@@ -269,7 +270,8 @@ class _Campaign:
         if outcome.failures:
             place.failed += 1
             self._report(attempt, trial.case, outcome.failures)
-        if not outcome.failures and outcome.fingerprint and len(outcome.fired) < len(attempt.faults):
+        has_missed = any(fault["id"] not in outcome.fired for fault in trial.case.faults[len(self._base.faults) :])
+        if not outcome.failures and outcome.fingerprint and has_missed:
             tally.missed += 1
             place.missed += 1
         elif outcome.undecided:  # a known failure does not decide a run either
@@ -322,7 +324,8 @@ class _Campaign:
         if (new := unexplained(self.result, place, attempt.names, failures)) is not None:
             sentence = f"{_subject_of(new, place.row if self._first_call_ns else '')} if {_phrase_of(attempt)}"
             ordered = (new, *(failure for failure in failures if failure is not new))
-            place.findings.append(self._add_finding(StepFinding(sentence, ordered, case, [place])))
+            finding = StepFinding(sentence, ordered, case, [place], depth=len(attempt.faults))
+            place.findings.append(self._add_finding(finding))
             return
         number = finding_of(self.result, place, attempt.names, failures[0])
         assert number is not None

@@ -16,7 +16,7 @@ def finding_of(result: StepResult, place: Place, faults: Sequence[str], failure:
     """
     row = result.rows.get(place.row, [])
     for number, finding in enumerate(result.findings, 1):
-        if finding.failure.kind != failure.kind or len(finding.case.faults) != len(faults):
+        if finding.failure.kind != failure.kind or finding.depth != len(faults):
             continue
         for other in finding.places:
             if other.row == place.row and not _is_safe_between(row, place, other, faults[0]):

@@ -28,7 +28,8 @@ _DROPPED = ("faults", "nemesis", "vary", "expect", "about", "reseed")
 def fault_free(loaded: LoadedScenario, seed: int, rounds: int = 1) -> SeededScenario:
     """Return the scenario without its faults. A random workload of programs calls each verb twice in each round."""
     data = case_of(loaded, seed).data
-    data = {key: value for key, value in data.items() if key not in _DROPPED} | {"seed": seed}
+    stalls = _stalls_of(data)
+    data = {key: value for key, value in data.items() if key not in _DROPPED} | {"seed": seed, "faults": stalls}
     if known := loaded.scenario.known:  # a case has none
         data["known"] = [entry.model_dump(mode="json") for entry in known]
     case, scenario = case_of(loaded, seed).with_data(data), loaded.scenario
@@ -91,4 +92,10 @@ def _prober(written: YamlMapping) -> YamlMapping:
 
 def with_faults(case: SeededScenario, faults: Sequence[YamlMapping], until_ns: int) -> SeededScenario:
     """Return the scenario with these faults, and with a settle phase that begins at `until_ns`."""
-    return case.with_data({**case.data, "duration": show_exact_ns(until_ns + case.settle_ns), "faults": list(faults)})
+    duration = show_exact_ns(until_ns + case.settle_ns)
+    return case.with_data({**case.data, "duration": duration, "faults": [*_stalls_of(case.data), *faults]})
+
+
+def _stalls_of(data: YamlMapping) -> list[YamlMapping]:
+    """Stalls only change the order of threads, so every run keeps them."""
+    return [fault for fault in data.get("faults") or () if "stall" in fault]

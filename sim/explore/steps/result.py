@@ -31,6 +31,8 @@ class StepFinding:
     places: list[Place]
     """The steps at which a fault leads to it."""
     runs: int = 1
+    depth: int = 1
+    """The number of faults that it needs."""
 
     @property
     def failure(self) -> Failure:

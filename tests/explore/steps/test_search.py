@@ -132,6 +132,15 @@ def test_clients_that_a_model_adds_itself_have_steps():
     assert any(place.step.node == "users-1" and place.was_hit for place in result.places), result
 
 
+def test_a_search_keeps_the_stalls_of_its_scenario(project):
+    server = "systems.store.parameters={command: python -c 'import stepshop; stepshop.counter()', ready: 8000, "
+    server += "client: 'stepshop:CounterClient', environment: {MISTAKE: in-place, PYTHONPATH: /app}}"
+    loaded = seedstorm.load(project / "counter.yaml", (server, "faults=[{at: 0s, stall: {}}]"))
+    (finding,) = step_test(loaded, StepTest(faults=("kill",))).findings
+    assert ["stall" in fault for fault in finding.case.faults] == [True, False]
+    assert seedstorm.run(finding.case.load()).failed
+
+
 def test_recording_steps_changes_no_run():
     loaded = seedstorm.load(ROOT / "scenarios/raft/partition.yaml")
     case = fault_free(loaded, 1)
