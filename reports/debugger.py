@@ -201,7 +201,7 @@ class Prompt(cmd.Cmd):
         """Messages [NODE]: list the messages under way, each with the record of its arrival"""
         node, timeline = argument and self._node(argument), self.session.timeline
         wanted = (sent for sent in self.session.moment.messages if node in ("", sent.source, sent.target))
-        self._say_all((message_line(timeline, sent) for sent in wanted), "no message is under way")
+        self._say_all((message_line(timeline, sent) for sent in wanted), "no message is in flight")
 
     def do_disk(self, argument: str) -> None:
         """Disk [NODE]: list the files, and what a power cut would leave of them"""
@@ -339,14 +339,14 @@ class Prompt(cmd.Cmd):
         if file.resolve() == original:
             raise DebugError(f"{file} is the scenario that is being debugged; expected another name")
         if file.is_file() and file.suffix.lower() not in (".yaml", ".yml"):
-            raise DebugError(f"{file} exists and is no scenario; expected a name such as what-if.yaml")
+            raise DebugError(f"{file} exists and is not a scenario; expected a name such as what-if.yaml")
         try:
             write_atomically(file, self.session.branch.text().encode())
         except OSError as error:
             raise DebugError(f"{file}: {error.strerror}") from None
         self._say(shlex.join(["sim", "run", str(file)]))
         if file.resolve().parent != original.parent:
-            self._say(f"if it needs a model or a program from beside the original, move it to {original.parent}")
+            self._say(f"if it needs a model or a program from the original's folder, move it to {original.parent}")
 
     def do_futures(self, argument: str) -> None:
         """Futures [SEEDS] [FROM..TO] [FIGURE.png]: show when the failure became likely, from 20 futures at 11 times"""

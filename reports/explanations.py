@@ -31,7 +31,7 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         _show_trials(out, explanation.trials, explanation.origin_ns)
     _show_stalls(out, explanation.stalls)
     if not explanation.verdict.is_of("verify") or explanation.findings is None:  # no record leads to an assertion
-        out.print(f"  how it came about ({len(explanation.causal_trace)} of {explanation.events:,} events)")
+        out.print(f"  events that led to it ({len(explanation.causal_trace)} of {explanation.events:,} events)")
         _show_causal_trace(out, explanation)
     for text in () if explanation.findings is None else findings_lines(explanation.findings):
         out.print(Text(f"  {escape_invisible(text)}", "" if text.startswith(" ") else "bold"), soft_wrap=True)
@@ -69,7 +69,7 @@ def _show_trials(out: Console, trials: FaultTrials, origin_ns: int) -> None:
         lines.append(("not tried", _ids(undecided[_UNDECIDED_MAX:])))
     for label, text in lines:
         out.print(Text(f"  {label:<12}{text}"))
-    out.print("  the budget ran out before all that the failure needs was known; increase --runs or --for")
+    out.print("  the budget ran out before all necessary faults were found; increase --runs or --for")
 
 
 def _show_causal_trace(out: Console, explanation: Explanation) -> None:

@@ -44,7 +44,7 @@ def _message_text(sent: Sent) -> str:
 
 
 def message_line(timeline: Timeline, sent: Sent) -> str:
-    number, fate = "", "still under way at the end"
+    number, fate = "", "still in flight at the end"
     if sent.record is not None:
         record = timeline.record(sent.record)
         verb = "handled" if record.code == codes.DELIVER else f"lost ({record.loss_reason})"

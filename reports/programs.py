@@ -19,7 +19,7 @@ def findings_lines(findings: Findings) -> Iterator[str]:
     if findings.story is not None:
         yield from story_lines(findings.story, _LINES_MAX)
     if findings.ceased:
-        yield "regular requests that ceased for good around a fault"
+        yield "periodic requests that stopped permanently around a fault"
         faults = {Sighting(one.fault.inject_ns, "fault", describe_fired(one.fault)): None for one in findings.ceased}
         yield from _sighting_lines(sorted([*(one.last for one in findings.ceased), *faults], key=lambda one: one.t_ns))
     for fault, views in findings.killed:
@@ -41,7 +41,7 @@ def _at_most(lines: list[str], count: int, kept: Container[str] = ()) -> list[st
 
 def story_lines(story: Story, lines_max: int | None = None) -> Iterator[str]:
     ids = f", also known as {' and '.join(story.ids)}" if story.ids else ""
-    yield f"the story of {story.value}{ids} (a port in brackets tells the connections apart)"
+    yield f"the story of {story.value}{ids} (the port in brackets identifies the connection)"
     lines = list(_sighting_lines(story.sightings))
     faults = {line for line in lines if line.split()[1:2] == ["fault"]}
     yield from _at_most(lines, lines_max or len(lines), faults)

@@ -209,7 +209,7 @@ def record_again(run: Run, loaded: LoadedScenario) -> Recording:
     except ModelCrash:
         pass  # the first run did not crash
     reason = "the code has changed, or the run depends on more than its seed (sim doctor finds the cause)"
-    raise NotRecordable(f"{run.scenario} seed {run.seed} came out differently when it ran again: {reason}")
+    raise NotRecordable(f"{run.scenario} seed {run.seed} diverged when it was run again: {reason}")
 
 
 @contextmanager

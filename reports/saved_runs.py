@@ -199,7 +199,7 @@ def _find_recording(file: RecordingFile | None, run: SavedRun) -> Recording:
         try:
             return record_again(run, loaded)
         except NotRecordable:
-            why = f"with the current code seed {run.seed} gives another run"
+            why = f"with the current code, seed {run.seed} gives another run"
     several = len(run.outline.scenario.systems) > 1
     known = replace(known, systems={name: name.partition("/")[0] for name in (*run.servers, *run.clients) if several})
     if not trace:

@@ -32,7 +32,7 @@ def show_search(out: Console, name: str, search: SearchResult, files: Sequence[s
     for file in files[:5]:
         out.print(f"  Reproduce  sim run {file}")
     mark = ("FAIL", "bold red") if search.findings else ("PASS", "green")
-    out.print(Text.assemble(mark, f"  {len(search.findings)} ways to fail found in {search.runs:,} runs"))
+    out.print(Text.assemble(mark, f"  {len(search.findings)} kinds of failure found in {search.runs:,} runs"))
 
 
 def show_strategy_comparison(

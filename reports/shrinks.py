@@ -16,7 +16,7 @@ def show_shrunk(out: Console, result: Shrunk, saved_files: SavedFiles | None) ->
     for step in result.steps:
         out.print(f"  {step}")
     before, after = result.size_before, result.size_after
-    summary = ", ".join(before.changes(after)) or "nothing could be left out"
+    summary = ", ".join(before.changes(after)) or "nothing could be removed"
     if before.events and after.events not in (0, before.events):  # a run that crashed has no event count
         ratio = before.events / after.events
         summary += f"; {before.events:,} -> {after.events:,} events" + f" ({ratio:,.0f} times fewer)" * (ratio >= 2)

@@ -25,11 +25,11 @@ def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
         partly = sum(place.was_hit and place.tried < place.planned for place in places)
         missed = sum(place.tried > 0 and not place.was_hit for place in places)
         remarks = f", {partly:,} of them not with every fault" if partly else ""
-        remarks += f"; at {missed:,} no fault found anything to hit" if missed else ""
+        remarks += f"; at {missed:,} no fault had a target" if missed else ""
         remarks += f"; {failing:,} fail" if failing else ""
         yield "steps", f"{name}: {tried:,} of {len(places):,}{remarks}"
     for name, tally in result.tallies.items():
-        remarks = f"; in {tally.missed:,} it found nothing to hit" if tally.missed else ""
+        remarks = f"; in {tally.missed:,} the fault had no target" if tally.missed else ""
         yield "runs", f"{name}: {tally.tried:,} of {tally.planned:,}{remarks}"
     yield from (("not tried", text) for text in result.untried)
     yield from (("note", note) for note in result.notes)

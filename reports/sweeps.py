@@ -71,7 +71,7 @@ def _show_exposure(out: Console, summary: SweepSummary) -> None:
             (system.system, system.role, f"{system.runs:,}", bound, first),
             *(("", "", "", "", line) for line in more),
         ]
-    header = ("system", "role", "runs", "bound", "faults that met its work, with their runs")
+    header = ("system", "role", "runs", "bound", "faults that hit its work in progress, with the number of runs")
     show_table(out, header, body, right_aligned=(2, 3))
 
 
@@ -128,7 +128,11 @@ def _format_cpu_time(sweep: Sweep, summary: SweepSummary) -> str:
 
 def _coverage_lines(coverage: CoverageEstimate) -> list[str]:
     """Describe the coverage so far, and estimate what is still unseen. Runs with equal coverage form a class."""
-    advice = "flat: try another scenario instead of more seeds" if coverage.flat else "rising: more seeds show more"
+    advice = (
+        "coverage has stopped growing: try another scenario instead of more seeds"
+        if coverage.flat
+        else "rising: more seeds show more"
+    )
     share = f"{format_percent(coverage.new_class)} ({format_interval(coverage.interval)})"
     next_run = f"the next run adds a class with probability {share}, and {coverage.new_features:.2g} new features"
     return [

@@ -26,7 +26,7 @@ def show_unguarded(out: Console, result: MutationReport, *, verbose: bool = Fals
     head = f"{result.model}  {len(result.results):,} changes  {scenarios}"
     head += f"  {result.cpu_s:.1f}s of processor time{interrupted}"
     out.print(Text(head, "bold"))
-    _show_changes(out, "guarded by nothing: every check passes", result.survivors, limit, "bold red")
+    _show_changes(out, "unguarded: every check passes", result.survivors, limit, "bold red")
     _show_changes(
         out,
         "undecided: a check that passed has nothing to judge",

@@ -39,7 +39,7 @@ _VERBS_BY_TASK = {
         "run": "run a scenario with one seed and evaluate its checks",
         "crash": "try a fault after every step of a scenario, or after every file call of a command",
         "sweep": "run a scenario with many seeds and summarise the failures",
-        "mutants": "measure which checks find a model's deliberate bugs, and in how many seeds",
+        "mutants": "measure which checks find a model's planted bugs, and in how many seeds",
     },
     "test without a scenario": {
         "check": "check recorded histories for linearizability or isolation, and explain violations",

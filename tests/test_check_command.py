@@ -239,7 +239,7 @@ def test_transactions_on_registers_need_no_name_for_what_they_do(tmp_path: Path,
     assert main(["check", begun, "--spec", "rw-register", "--plain"]) == 1
     out = capsys.readouterr().out
     assert "T1 read y as 0, which nobody wrote" in out
-    assert "note  if registers begin with it, say --initial 0" in out
+    assert "note  if that is the registers' initial value, pass --initial 0" in out
     assert main(["check", begun, "--spec", "rw-register", "--initial", "0"]) == 0
 
 

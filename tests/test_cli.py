@@ -335,7 +335,7 @@ def test_doctor_names_the_first_record_that_differs(tmp_path: Path, capsys: Out)
     assert main(["doctor", path, "--seeds", "1"]) == 6
     out = capsys.readouterr().out
     assert "FAIL again, after junk and a collection" in out
-    assert "diverges from the first way at record" in out
+    assert "diverges from the first run at record" in out
     left, right = [line for line in out.splitlines() if line.startswith(("  left ", "  right "))][:2]
     assert left.endswith(" ns  n1: timer ring")
     assert right.removeprefix("  right ") != left.removeprefix("  left  ")

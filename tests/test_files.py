@@ -69,7 +69,7 @@ def test_a_history_beside_the_record_of_another_run_is_named(tmp_path: Path, cap
     assert main(["run", CALM, *SHORT, "--save", str(tmp_path), "--seed", "1"]) == 0
     history = tmp_path / "raft-calm" / "1" / "history.jsonl"
     capsys.readouterr()
-    said = "this history is not that of the run in run.json beside it"
+    said = "this history does not belong to the run in run.json beside it"
     assert main(["check", str(history), "--spec", "kv"]) == 0
     assert said not in capsys.readouterr().out
     event = {"process": 0, "type": "invoke", "f": "get", "key": "x"}
@@ -87,4 +87,4 @@ def test_the_trace_of_another_run_is_not_compared_with_a_replay(tmp_path: Path, 
     assert capsys.readouterr().err == ""
     (folder / "trace.msgpack").write_bytes(b"of another run")
     assert main(["replay", str(folder)]) == 0
-    assert "is not that of the run in run.json beside it, so it is not compared" in capsys.readouterr().err
+    assert "does not belong to the run in run.json beside it, so it is not compared" in capsys.readouterr().err

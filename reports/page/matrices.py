@@ -240,7 +240,7 @@ def _chart_series(row: MutantRow) -> ChartSeries:
 
 
 def _headline(results: MatrixJson, mutants: int, alarms: int) -> str:
-    killed = f"{mutants - len(results.survivors)} of {mutants} deliberate bugs are found"
+    killed = f"{mutants - len(results.survivors)} of {mutants} planted bugs are found"
     never = (
         f"; never: {', '.join(escape_and_truncate(name, 80) for name in results.survivors)}"
         if results.survivors

@@ -294,7 +294,7 @@ def _coverage_facts(summary: SweepSummary) -> list[LabelledValue]:
         LabelledValue("faults that fired", escape_and_truncate(fired or "none", 600)),
         *(
             LabelledValue(
-                escape_and_truncate(f"met the work of {system.system}", 100),
+                escape_and_truncate(f"hit work in progress on {system.system}", 100),
                 escape_and_truncate(f"{system.describe()}{system.role and f'; role: {system.role}'}", 600),
             )
             for system in summary.exposure

@@ -105,7 +105,7 @@ def unguarded_page(results: MutationResultsJson) -> str:
     return render_page(
         "unguarded",
         {},
-        title=f"{results.unguarded_lines} of {results.lines} lines are guarded by nothing",
+        title=f"{results.unguarded_lines} of {results.lines} lines are not guarded by any check",
         verdict="fail" if survivors or results.false_positives else "pass",
         sentence=_headline(results, len(survivors)),
         survivors=[_survivor(change, anchors) for change in survivors],

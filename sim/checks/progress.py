@@ -81,7 +81,7 @@ class Progress(Check):
         idle = [client for client, wait in waits.items() if wait is None or wait.served_ns is None]
         if idle:
             more = "" if len(idle) == 1 else f" and {len(idle) - 1} more"
-            message = f"{idle[0]}{more} asked for nothing from {format_ns(settle_start_ns)} on, or too late to tell"
+            message = f"{idle[0]}{more} made no request from {format_ns(settle_start_ns)} on, or too late to tell"
             return Verdict(self.name, "unknown", message, kind="liveness")
         slowest = max(wait.pending_ns for wait in waits.values() if wait is not None)
         return Verdict(

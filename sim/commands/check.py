@@ -89,10 +89,12 @@ def _checking_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--format", help=f"{', '.join(READABLE)} (default: guessed from the first lines)")
     parser.add_argument(
         "--budget",
-        help=f"configurations to examine, or a time such as 10s "
+        help=f"maximum number of search states to examine, or a time such as 10s "
         f"(default: {_DEFAULT_BUDGET:,}, or {_BUDGET_PER_OP} for each operation)",
     )
-    parser.add_argument("--memory", type=int, metavar="MB", help="stop when the process has grown by this much")
+    parser.add_argument(
+        "--memory", type=int, metavar="MB", help="stop when the process uses this much additional memory"
+    )
     parser.add_argument(
         "--jobs",
         type=parse_jobs,
@@ -101,7 +103,7 @@ def _checking_options(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--algorithm", choices=("auto", "zones", "search", "frontier"), default="auto")
     parser.add_argument("--all", action="store_true", help="continue after the first object that fails")
-    parser.add_argument("--independent", action="store_true", help="values are pairs of key and value")
+    parser.add_argument("--independent", action="store_true", help="each value is a [key value] pair")
     parser.add_argument("--failed-cas", choices=("drop", "mismatch"), default="drop", help="what a failed cas means")
     parser.add_argument("--level", choices=tuple(WEAKER), default=STRICTEST, help="the isolation level to check")
     parser.add_argument(
@@ -248,7 +250,7 @@ def _read(file: str, spec: Spec | None, arguments: argparse.Namespace) -> Import
     if spec is not None:
         _validate_operations(file, imported, spec)
     if belongs_to_another_run(Path(file)):
-        message = f"this history is not that of the run in {RUN_FILE} beside it"
+        message = f"this history does not belong to the run in {RUN_FILE} beside it"
         imported = replace(imported, notes=(message, *imported.notes))
     return imported
 

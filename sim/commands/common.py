@@ -83,7 +83,7 @@ def require_same_run(folder: str, loaded: LoadedScenario, what: str) -> None:
         != saved["fingerprint"]
     ):
         raise UsageError(
-            f"{folder}: {what} must repeat the run, but with the current code seed {seed} gives another one; "
+            f"{folder}: {what} must repeat the run, but with the current code, seed {seed} gives another one; "
             f"sim report {folder} shows the saved run, and sim replay {folder} where the two diverge",
             status.DIVERGED,
         )

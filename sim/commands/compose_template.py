@@ -102,7 +102,7 @@ def files_for(
     if recorded is not None:
         return name, {folder / f"{name}.yaml": head + _with_requests(services, front, name, recorded)}
     others = ", ".join(key for key in services if ports[key] and key != front)
-    remark = others and f" # the client could also aim at: {others}"
+    remark = others and f" # the client could also connect to: {others}"
     return name, {
         folder / f"{name}.yaml": head + _WITH_CLIENT.format(service=_word(front), name=name, others=remark) + _TAIL,
         folder / f"{name}_client.py": _CLIENT.format(

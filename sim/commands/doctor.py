@@ -145,13 +145,13 @@ def _print(loaded: LoadedScenario, seeds: int, differences: list[Difference], *,
     if had_errors:
         print(f"??    {loaded.scenario.name}: some runs did not finish, so their fingerprints were not compared")
     elif not differences:
-        print(f"PASS  {loaded.scenario.name}: {seeds} seeds, every way gives the same fingerprint")
+        print(f"PASS  {loaded.scenario.name}: {seeds} seeds, every way of running them gives the same fingerprint")
     for difference in differences:
         divergence = difference.divergence
         where = (
             ", but not when it was run again" if divergence is None else f" at record {divergence.equal_records + 1:,}"
         )
-        print(f"FAIL  seed {difference.seed}, {difference.variant_name}: diverges from the first way{where}")
+        print(f"FAIL  seed {difference.seed}, {difference.variant_name}: diverges from the first run{where}")
         if divergence is not None:
             print("\n".join(f"  both   {record}" for record in divergence.last_common_records))
             for name, side in (("left", divergence.left), ("right", divergence.right)):

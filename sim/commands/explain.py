@@ -30,13 +30,13 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--vs", type=common.parse_seed, metavar="SEED", help="compare with the same faults on this seed"
     )
-    parser.add_argument("--seeds", type=int, default=0, metavar="K", help="test needed faults on K more seeds")
+    parser.add_argument("--seeds", type=int, default=0, metavar="K", help="test the necessary faults on K more seeds")
     parser.add_argument(
         "--runs",
         type=int,
         default=1000,
         metavar="N",
-        help="reruns to find the needed faults; 1 skips that (default: 1000)",
+        help="maximum reruns to find the necessary faults; 1 skips the search (default: 1000)",
     )
     parser.add_argument("--for", dest="time_limit", default="5m", metavar="TIME", help="their time limit (default: 5m)")
     parser.add_argument("--follow", default="", metavar="VALUE", help="follow this value through real programs")

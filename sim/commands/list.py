@@ -27,7 +27,9 @@ def options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_mutually_exclusive_group()
     for category in CATEGORIES[1:]:
         group.add_argument(f"--{category}", action="store_true", help=f"list {category} instead of scenarios")
-    help_text = "only this fault, check or model; or the folder of scenarios (default: ./scenarios, or ours)"
+    help_text = (
+        "only this fault, check or model; or the folder of scenarios (default: ./scenarios, or the bundled scenarios)"
+    )
     parser.add_argument("folder", metavar="NAME", nargs="?", help=help_text)
     parser.add_argument("--json", action="store_true", help="print one JSON object instead of text")
 

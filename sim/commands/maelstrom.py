@@ -56,12 +56,18 @@ def options(parser: argparse.ArgumentParser) -> None:
     add("--bin", required=True, nargs="+", metavar=("FILE", "ARG"), help="the node's program")
     add("-w", "--workload", choices=_WORKLOADS, default="lin-kv", metavar="NAME", help=", ".join(_WORKLOADS))
     add("--node-count", type=_count, metavar="N", help="default: 5")
-    add("--nodes", type=lambda text: text.split(","), metavar="A,B", help="as many nodes as there are names")
+    add("--nodes", type=lambda text: text.split(","), metavar="A,B", help="node names; only their number is used")
     add("-n", "--node", action="append", dest="nodes", metavar="NAME", help="one such name")
     add("--concurrency", type=_concurrency, default="1n", metavar="N", help="clients; 2n is two for each node")
-    add("--time-limit", type=_positive, default=60, metavar="SECONDS", help="of requests and faults (default: 60)")
+    add(
+        "--time-limit",
+        type=_positive,
+        default=60,
+        metavar="SECONDS",
+        help="how long requests and faults go on (default: 60)",
+    )
     add("--rate", type=_number, default=5, help="requests per second, of all clients together (default: 5)")
-    add("--latency", type=_number, default=0, metavar="MS", help="the mean between nodes (default: 0)")
+    add("--latency", type=_number, default=0, metavar="MS", help="the mean latency between nodes (default: 0)")
     add("--latency-dist", choices=("constant", "uniform", "exponential"), default="constant")
     add("--nemesis", type=_faults, action="extend", default=[], metavar="FAULTS", help=",".join(_FAULTS))
     add("--nemesis-interval", type=_positive, default=10, metavar="SECONDS", help="between changes (default: 10)")

@@ -47,7 +47,7 @@ def _trace_folder(path: str) -> Path | None:
     folder = Path(path) if Path(path).is_dir() else Path(path).parent
     if not run_files.belongs_to_another_run(folder / run_files.TRACE_FILE):
         return folder
-    problem = f"is not that of the run in {run_files.RUN_FILE} beside it, so it is not compared"
+    problem = f"does not belong to the run in {run_files.RUN_FILE} beside it, so it is not compared"
     print(f"sim: the trace {folder / run_files.TRACE_FILE} {problem}", file=sys.stderr)
     return None
 

@@ -79,7 +79,7 @@ def save_failures(loaded: LoadedScenario, groups: Iterable[FailureGroup], folder
             with silenced():
                 run, recording = run_recorded(at_point, row.seed)
             if run.fingerprint != row.fingerprint:
-                raise ValueError("it came out differently when it ran again (sim doctor finds the cause)")
+                raise ValueError("the rerun diverged (sim doctor finds the cause)")
             saved[row] = save_run(run, at_point, folder, within_size_limit(run, recording), name)
         except Exception as error:  # this must not cost the result of the sweep
             _say(f"seed {row.seed} cannot be saved in {folder}: {getattr(error, 'strerror', None) or error}")

@@ -24,7 +24,7 @@ from sim.scenario.loader import LoadedScenario
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", metavar="FILE", help="a scenario that fails under this seed, or a saved run")
     parser.add_argument("--seed", type=common.parse_seed, help="default: the scenario's seed")
-    parser.add_argument("--check", metavar="NAME", help="which failure to keep, if there are several")
+    parser.add_argument("--check", metavar="NAME", help="which failure to preserve, if there are several")
     parser.add_argument("--runs", type=int, default=500, metavar="N", help="maximum number of runs (default: 500)")
     parser.add_argument("--for", dest="time_limit", default="50s", metavar="TIME", help="time limit (default: 50s)")
     parser.add_argument("--retry-seeds", type=int, default=0, metavar="K", help="extra seeds to try per node removal")
@@ -37,7 +37,9 @@ def options(parser: argparse.ArgumentParser) -> None:
         metavar="DIR",
         help="where the scenario is written",
     )
-    parser.add_argument("--tests", default="tests/known_bugs", metavar="DIR", help="where its test is written")
+    parser.add_argument(
+        "--tests", default="tests/known_bugs", metavar="DIR", help="where its regression test is written"
+    )
     parser.add_argument("--no-save", action="store_true", help="print the scenario and write nothing")
     parser.add_argument("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")
     worker_options(parser)

@@ -35,14 +35,14 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", metavar="FILE", help="a scenario, such as scenarios/raft/partition.yaml")
     parser.add_argument("--seeds", metavar="N|A..B", help="a number of seeds starting at 1, or a range (default: 100)")
     parser.add_argument("--for", dest="time_limit", metavar="TIME", help="start new runs for this long, such as 10m")
-    parser.add_argument("--until-failure", action="store_true", help="stop at the smallest seed that fails")
+    parser.add_argument("--until-failure", action="store_true", help="stop at the first seed that fails")
     parser.add_argument("--resume", action="store_true", help="skip runs that are already in the results file")
     parser.add_argument("--vary", action="append", default=[], metavar="PATH=a,b", help="run with each of these values")
     parser.add_argument(
         "--range", action="append", default=[], metavar="PATH=A..B", help="sample this range, one value per seed"
     )
     parser.add_argument("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")
-    parser.add_argument("--coverage", action="store_true", help="estimate how much behaviour remains unseen")
+    parser.add_argument("--coverage", action="store_true", help="estimate how much behaviour the sweep has not covered")
     parser.add_argument("--needs", action="store_true", help="group failures by the kinds of fault that they need")
     parser.add_argument("--run-limit", default="600s", metavar="TIME", help="wall-clock limit of each run")
     parser.add_argument(
@@ -117,7 +117,7 @@ def _estimate(first: Progress) -> str:
     left = f"{left_s / 60:.0f} min" if left_s < 7200 else f"{left_s / 3600:.1f} h"
     return (
         f"the first seed took {first.elapsed_s:.0f}s, so the other {first.total - first.done:,} runs take "
-        f"about {left}, or less where they share its start; `--for 10m` sets a time budget instead"
+        f"about {left}, or less if they can start from its snapshot; `--for 10m` sets a time budget instead"
     )
 
 

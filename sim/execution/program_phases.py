@@ -133,7 +133,7 @@ class ProgramPhases:
         for verdict in (one for top in failed for one in (top, *top.further) if one.identity not in spoilt):
             how = "fails without faults too" if verdict.identity in first else "passes twice in a run without faults"
             kept.append(replace(verdict, further=(), because=(*verdict.because, f"it {how}")))
-        advice = "let it clean up before it starts, or write `tests: {must_pass: always}`"
+        advice = "make the suite clean up before it starts, or write `tests: {must_pass: always}`"
         note = f"without any fault, a second run of the tests fails ({'; '.join(spoilt)}); {advice}"
         outcome = replace(kept[0], further=tuple(kept[1:])) if kept else Verdict(failed[0].check, "unknown", note)
         checks = tuple(outcome if one is failed[0] else one for one in run.checks if one not in failed[1:])
@@ -297,4 +297,4 @@ def _without_writes(history: History) -> Iterator[str]:
     writes = [op for op in others if op.arg is not None] or others
     if writes and not any(op.outcome == "ok" for op in writes):
         verbs = " or ".join(dict.fromkeys(op.f for op in writes))
-        yield f"no {verbs} succeeded in {format_count(len(writes), 'call')}, so there was nothing to lose"
+        yield f"no {verbs} succeeded in {format_count(len(writes), 'call')}, so the faults could not lose any data"

@@ -168,7 +168,7 @@ class Snapshots:
     def _distrust(self, result: Run) -> Run:
         self.close()
         self._is_enabled = False
-        note = "this run went otherwise from a snapshot, so its worker uses no more; see `sim doctor`"
+        note = "the restored run diverged, so this worker now runs without snapshots; see `sim doctor`"
         if self.restored > 1:
             note += ". Earlier results may be wrong: run them again with SEEDSTORM_SNAPSHOTS=0"
         return replace(result, warnings=(*result.warnings, ("snapshots", note)))

@@ -34,7 +34,7 @@ class StormWatch:
             self._began_ns, self._sent_before, self._operations_before = world.now, sent, operations
         elif self._messages_max is not None and sent - self._sent_before > self._messages_max:
             raise OutOfEvents(
-                f"a storm of messages ends the run at {format_ns(world.now)}: over {self._messages_max:,} "
+                f"a message storm stopped the run at {format_ns(world.now)}: over {self._messages_max:,} "
                 f"(`limits.storm`) in {format_ns(world.now - self._began_ns)}"
             )
 

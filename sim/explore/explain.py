@@ -127,7 +127,7 @@ class Explanation:
             (number, format_ns(record.t_ns), *(self.role_of(record) for _ in layers), self.describe(record))
             for number, record in enumerate(self.causal_trace, 1)
         ]
-        title = f"{self.kind.check}  seed {self.seed}: how it came about ({len(rows)} of {self.events:,} events)"
+        title = f"{self.kind.check}  seed {self.seed}: events that led to it ({len(rows)} of {self.events:,} events)"
         summary = (self.layer_summary,) if self.layer_summary else ()
         header = ("", "at", *layers, "what")
         return html_table(
@@ -164,7 +164,7 @@ def explain(
     try:
         findings, state = findings_of(timeline, follow), state_trail(timeline)
     except DebugError:
-        message = f"seed {seed} came out differently when it ran again; try sim doctor {loaded.path}"
+        message = f"seed {seed} diverged when it was run again; try sim doctor {loaded.path}"
         raise NotReproducible(message) from None
     suspects = list(findings.suspects if findings else result.fired if result else ())
     user_modules = own_modules_of(loaded)

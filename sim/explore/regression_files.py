@@ -87,7 +87,7 @@ def header_lines(shrunk: Shrunk) -> list[str]:
     before, after = shrunk.size_before, shrunk.size_after
     faults, nodes = (f"{n} {noun}{'s' * (n != 1)}" for n, noun in ((before.faults, "fault"), (before.nodes, "node")))
     size = f"{faults}, {nodes}, {format_ns(before.duration_ns)}"
-    end = "" if shrunk.is_minimal else "; more might be left out"
+    end = "" if shrunk.is_minimal else "; it may shrink further"
     origin = f"Found by: {shrunk.found_by}; shrunk from {size} in {shrunk.runs} runs{end}."
     lines = _wrapped(origin)
     if shrunk.result is not None:

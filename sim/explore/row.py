@@ -81,7 +81,7 @@ class RunSummary:
     named_failures: tuple[NamedFailure, ...] = ()
     """All failures as `known` names them. Unlike `failures`, this includes those that the scenario lists."""
     exposure: tuple[Exposure, ...] = ()
-    """For a run of real programs, the faults that met the work of each system."""
+    """For a run of real programs, the faults that hit work in progress on each system."""
     is_untested: bool = False
     """Whether the outcome is unknown only because no fault met any work, which another seed's faults may do."""
 

@@ -208,7 +208,7 @@ class _Shrinker:
                 for longer_fault in longer
             ]
             if all(self._tester.would_fail(candidate) for candidate in cases):
-                yield index, "twice and four times as long fails too"
+                yield index, "it also fails with twice and four times the duration"
 
     def _original_size(self, case: SeededScenario) -> ScenarioSize:
         row, result = self._tester.last_accepted_summary, self._result

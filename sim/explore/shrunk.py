@@ -118,7 +118,7 @@ class ScenarioSize:
         pairs += [("stalls", self.stalls, after.stalls), ("operations", self.operations, after.operations)]
         lines = [f"{name} {old:,} -> {new:,}" for name, old, new in pairs if old != new]
         if after.faults > self.faults:
-            lines[0] = f"{format_count(after.faults, 'fault')} written out, for what was random or repeated"
+            lines[0] = f"{format_count(after.faults, 'fault')} listed explicitly in place of random or repeated faults"
         if self.duration_ns != after.duration_ns:
             lines.append(f"{format_ns(self.duration_ns)} -> {format_ns(after.duration_ns)}")
         return lines

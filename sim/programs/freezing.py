@@ -164,7 +164,7 @@ class FrozenWorld:
                 cpu_affinity.pin(channel.pid)
             answer = action()
             if any(one._kernel._launcher.has_shown_copy for one in self._kernels):
-                raise CannotCopy("a program has looked at its mappings, which differ in a copy")
+                raise CannotCopy("a program has read its memory mappings, which differ in a copy")
             return pickle.dumps(answer)
         except Exception as error:
             return pickle.dumps(CannotCopy(repr(error)))

@@ -109,7 +109,7 @@ def half_open_notes(world: "World") -> Iterator[tuple[str, str]]:
         for (peer, port), at_ns in {one.key[:2]: one.written_ns for one in node.machine.half_open()}.items():
             note = (
                 f"{node.name} wrote to {peer}:{port} at {format_ns(at_ns // MS * MS)}, on a connection that the peer "
-                "has forgotten. If it waits for a reply, only a timeout or a TCP keepalive ends that"
+                "has forgotten. If it waits for a reply, only a timeout or a TCP keepalive ends the wait"
             )
             yield f"half-open connection from {node.name} to {peer}:{port}", note
 

@@ -134,7 +134,7 @@ class Kernel(simpy.Environment):
             after_batch()
             return
         self._run_token = None
-        raise OutOfEvents(f"{limit} events were not enough: the run stands at {self._now} ns of {end} ns")
+        raise OutOfEvents(f"{limit} events were not enough: the run has reached {self._now} ns of {end} ns")
 
 
 def _process_event(entry: Entry) -> None:

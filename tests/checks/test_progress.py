@@ -17,7 +17,7 @@ FIVE = Progress(5 * SECOND)
         ([(9, 11, "ok"), (17, 18, "ok")], "pass", "every client within 1s, from 10s on"),
         ([(9, 11, "ok")], "pass", "every client within 1s, from 10s on"),
         ([(11, 12, "fail"), (18, 19, "ok")], "pass", "every client within 1s, from 10s on"),
-        ([(1, 2, "unknown")], "unknown", "c asked for nothing from 10s on, or too late to tell"),
+        ([(1, 2, "unknown")], "unknown", "c made no request from 10s on, or too late to tell"),
         ([(1, END, "unknown")], "fail", "expected within 5s of 10s; c completed nothing"),
         ([(11, 17, "ok")], "fail", "expected within 5s of 11s; c completed an operation only at 17s"),
         ([(at, at, "fail") for at in range(11, 20)], "fail", "expected within 5s of 11s; c completed nothing"),

@@ -85,7 +85,7 @@ CASES = {
     "check that the model cannot feed": (
         "- linearizable",
         "- convergence",
-        "f.yaml:17:5: checks.0.convergence: raft never tells what its replicas hold (the event ReplicaState)",
+        "f.yaml:17:5: checks.0.convergence: raft never reports the state of its replicas (the event ReplicaState)",
     ),
     "unknown landmark": (
         "leader_changed",
@@ -118,7 +118,7 @@ CASES = {
         "f.yaml:15:72: nemesis.kinds.crush: no fault named 'crush', did you mean 'crash'?",
     ),
     "duplicate key": ("settle: 5s", "name: again", "f.yaml:4:1: name: duplicate key 'name', first in line 2"),
-    "settle too long": ("settle: 5s", "settle: 20s", "f.yaml:4:1: settle: 20s leaves nothing of the duration, 20s"),
+    "settle too long": ("settle: 5s", "settle: 20s", "f.yaml:4:1: settle: 20s is not shorter than the duration, 20s"),
     "fault too late": (
         "at: 5s",
         "at: 16s",

@@ -70,7 +70,7 @@ def test_a_limit_of_events_ends_the_run() -> None:
         kernel.at(kernel.now, 0, again, None)
 
     kernel.at(3, 0, again, None)
-    with pytest.raises(OutOfEvents, match="5000 events were not enough: the run stands at 3 ns of 10 ns"):
+    with pytest.raises(OutOfEvents, match="5000 events were not enough: the run has reached 3 ns of 10 ns"):
         kernel.run_until(10, limit=5000)
 
 

@@ -122,7 +122,7 @@ class SenderDelivery(ConsensusInvariant):
                 self._judge(record, node, key, due_ns)
         if not judged_count:
             self.report_unknown(
-                f"no broadcast that counts was made in time to allow {format_ns(self._within_ns)} for delivery"
+                f"no relevant broadcast was made early enough to allow {format_ns(self._within_ns)} for delivery"
             )
 
     def _judge(self, record: RunRecord, node: str, key: Hashable, due_ns: int) -> None:
@@ -132,7 +132,7 @@ class SenderDelivery(ConsensusInvariant):
             return
         sent = self._sent[node, key]
         event = sent.event
-        action = "it had not delivered that itself"
+        action = "it had not delivered that message itself"
         if node not in servers:
             action = f"none of {format_honest_servers(record.servers, self.byzantine)} had delivered it"
         self.report_violation(

@@ -75,7 +75,7 @@ class Convergence(Invariant):
     @classmethod
     def from_scenario(cls, context: CheckContext, /, within: Duration = 5 * SECOND) -> Self:
         if not context.may_emit(ReplicaState.__name__):
-            raise NotApplicable(f"{context.model} never tells what its replicas hold (the event ReplicaState)")
+            raise NotApplicable(f"{context.model} never reports the state of its replicas (the event ReplicaState)")
         return cls(within)
 
     @sees(ReplicaState)

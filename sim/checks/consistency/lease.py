@@ -66,7 +66,7 @@ def judge_lease(history: History, ttl: int) -> Verdict:
     if not count:
         return Verdict(Lease.name, "unknown", "no lease was acquired", kind="history", algorithm="intervals")
     if all(len(contenders[key]) < 2 for key in by_key):
-        sentence = "nobody but its holder asked for a lease, so nothing was judged"
+        sentence = "only the holder of a lease requested it, so nothing was judged"
         return Verdict(Lease.name, "unknown", sentence, kind="history", algorithm="intervals")
     return Verdict(
         Lease.name, "pass", f"{count:,} leases, none held by two clients at once", kind="history", algorithm="intervals"
@@ -99,7 +99,7 @@ def _overlap(holds: list[Hold]) -> tuple[Hold, Hold, str] | None:
         if rival is not None and hold.since_ns < min(rival.until_ns, hold.until_ns):
             sentence = (
                 f"{format_op(hold.acquire)} gave {format_name(_holder(hold.acquire))} the lease at "
-                f"{format_ns(hold.since_ns)}, but {format_name(_holder(rival.acquire))} surely held it from "
+                f"{format_ns(hold.since_ns)}, but {format_name(_holder(rival.acquire))} certainly held it from "
                 f"{format_ns(rival.since_ns)} to {format_ns(rival.until_ns)} ({format_op(rival.acquire)})"
             )
             return rival, hold, sentence

@@ -155,7 +155,7 @@ class _Reader:
 
     def _string(self, token: re.Match[str]) -> str:
         if not token[CLOSING_QUOTE]:
-            self._fail(token.start(), "a text that does not end", 'a closing "')
+            self._fail(token.start(), "an unterminated string", 'a closing "')
         text = token[STRING]
         return self._unescaped(text, token.start()) if "\\" in text else text
 

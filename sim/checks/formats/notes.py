@@ -63,19 +63,19 @@ class InterpretationCounts:
                 self.drains,
                 "of drain: treated as one dequeue per element, during the drain and in the order of its list",
             ),
-            (self.without_call, "without a call: taken to begin when the process had completed the one before"),
+            (self.without_call, "without a call: assumed to begin when the process completed its previous operation"),
         )
         notes = [f"{counted(count, 'operation')} {text}" for count, text in cases if count]
         if self.other_processes:
             events, names = counted(self.other_processes.total(), "event"), format_some(self.other_processes)
-            notes.append(f"left out: {events} of {names}, taken for faults and not for operations of a client")
+            notes.append(f"left out: {events} of {names}, treated as faults and not as client operations")
         if self.other_lines:
             notes.append(f"left out: {counted(self.other_lines, 'line')} without an event")
         if self.keys:
             read = f"read as {counted(self.keys, 'independent key')}"
             notes.append(f"every value is a pair [key value]: {read}")
         elif self.ambiguous:
-            notes.append("every value is a pair, taken for a value; --independent takes it for [key value]")
+            notes.append("every value is a pair, which is read as one value; --independent reads it as [key value]")
         if self.time_decrease_line is not None:
             notes.append(f"time decreases in line {self.time_decrease_line}: events were put in order of time")
         return tuple(notes)

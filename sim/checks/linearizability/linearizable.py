@@ -87,7 +87,11 @@ def why_nothing_to_judge(history: History, spec: Spec) -> str:
         outcome == OK and not (f in blind_writes and result in acknowledgements)
         for outcome, f, result in zip(columns.outcome, columns.f, columns.result, strict=True)
     )
-    return "" if any(informative) else "nothing was read, so nothing was judged: writes alone are right in any order"
+    return (
+        ""
+        if any(informative)
+        else "nothing was read, so nothing was judged: a history of only writes is valid in any order"
+    )
 
 
 def judge(

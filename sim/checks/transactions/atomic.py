@@ -92,6 +92,6 @@ def _lost(transactions: Sequence[Transaction], key: VersionedKey, version: int, 
     first, second = (transaction_name(transactions, txn) for txn in txns)
     text = (
         f"{first} and {second} both read {key.label} as {key.format_version(version)} and "
-        "then wrote to it; whoever did it second should have seen what the first wrote"
+        "then wrote to it; the second writer should have seen the first write"
     )
     return Anomaly("lost-update", txns, (key.name,), text)

@@ -100,7 +100,7 @@ def check_transactions(
         for item in _cyclic_anomalies(transactions, versions, assumptions, budget):
             anomalies.append(item)  # one by one, to keep what was found if the budget runs out
     except _BudgetExhaustedError as error:
-        budget_note = f"out of {error}: the rest was not looked at, and another run may see more"
+        budget_note = f"out of {error}: the rest was not examined, and another run may find more"
     excluded = ruled_out(anomaly.name for anomaly in anomalies)
     status: Status = (
         "fail" if wanted & set(excluded) else "pass" if has_external_read and not budget_note else "unknown"

@@ -99,7 +99,7 @@ class ListKey(VersionedKey):
         )
         previous = longest_read[version - 1]
         unread = f"no read of {self.label} shows {after}'s {format_datum(lost)}"
-        return f"{unread}, so it came behind {before}'s {format_datum(previous)}."
+        return f"{unread}, so it came after {before}'s {format_datum(previous)}."
 
 
 def read_lists(transactions: Sequence[Transaction]) -> Versions:

@@ -104,7 +104,7 @@ def _wrong_source(
     if version == INITIAL:
         return None
     if writer < 0:
-        hint = f"if registers begin with it, say --initial {json.dumps(key.values[version], default=str)}"
+        hint = f"if that is the registers' initial value, pass --initial {json.dumps(key.values[version], default=str)}"
         return Anomaly("thin-air", (txn,), (key.name,), f"{sentence}, which nobody wrote", hint=hint)
     other = transaction_name(transactions, writer)
     if transactions[writer].outcome == "fail":

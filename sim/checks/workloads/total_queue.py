@@ -146,6 +146,6 @@ def _provably_lost(missing: list[Item], emptied: dict[Hashable, Op], open_dequeu
 
 
 def _lost(element: object, enqueue: Op, empty: Op | None) -> Finding:
-    sentence = f"{format_culprit(enqueue, f'put {format_short(element)} in the queue')}, and it never came out"
+    sentence = f"{format_culprit(enqueue, f'put {format_short(element)} in the queue')}, and it was never dequeued"
     later = (empty,) if empty is not None and enqueue.ret < empty.call else ()
     return Finding("lost", about(enqueue.key, sentence), (enqueue, *later))

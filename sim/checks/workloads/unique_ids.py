@@ -44,7 +44,7 @@ def judge_unique_ids(history: History) -> Verdict:
     for first, second, *others in find_duplicate_ids(history):
         got = format_culprit(second, f"got the id {format_short(second.result)}")
         sentence = f"{got}, which {format_id(first)} by {first.client} had got by {format_return_time(first)}"
-        again = f"; it was given out {len(others) + 2:,} times" if others else ""
+        again = f"; it was issued {len(others) + 2:,} times" if others else ""
         findings.append(Finding("duplicated", about(second.key, sentence + again), (second, first)))
     count = len(_generated(history))
     summary = f"{counted(count, 'id')}, {len(findings):,} duplicated" if findings else counted(count, "distinct id")

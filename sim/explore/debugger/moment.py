@@ -157,7 +157,7 @@ def timeline_of(run: Run) -> Timeline:
         timeline = Timeline(loaded.from_here(), run.seed)
         if timeline.fingerprint != run.fingerprint:
             reason = "the code has changed, or the run depends on more than its seed (sim doctor finds the cause)"
-            raise DebugError(f"{run.scenario} seed {run.seed} came out differently when it ran again: {reason}")
+            raise DebugError(f"{run.scenario} seed {run.seed} diverged when it was run again: {reason}")
         vars(run)["_timeline"] = timeline
     found: Timeline = vars(run)["_timeline"]
     return found

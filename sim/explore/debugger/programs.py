@@ -113,7 +113,7 @@ def _write(folder: Path, files: dict[str, bytes], modes: dict[str, int], links: 
         parts = ["%2E%2E" if part == ".." else part.replace("\0", "%00") for part in name.split("/")]
         path = folder.joinpath(*parts)
         if not path.parent.resolve().is_relative_to(folder.resolve()):
-            raise DebugError(f"{name} lies behind a symbolic link that leaves {folder}")
+            raise DebugError(f"{name} is reached through a symbolic link that leaves {folder}")
         path.parent.mkdir(parents=True, exist_ok=True)
         if name.endswith("/"):
             path.mkdir(exist_ok=True)

@@ -48,7 +48,7 @@ class Replay:
     def _after_step(self, step: Step) -> None:
         if step.records and (step.last > len(self._records) or step.records[-1] != self._records[step.last - 1]):
             raise Diverged(
-                f"record {step.last} came out differently when the seed ran again: an expression has an effect, "
+                f"record {step.last} diverged when the seed was run again: an expression has an effect, "
                 "or the run depends on more than its seed (sim doctor finds the cause)"
             )
         self._observer(self.world, step)

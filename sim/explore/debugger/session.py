@@ -84,7 +84,7 @@ class Session:
         ]
         effects += [record for record in later if record.cause == here or record in woken]
         if not effects:
-            raise DebugError("this record caused no other")
+            raise DebugError("this record caused no other record")
         self.go_to(str(effects[0].number))
         return effects[1:]
 
@@ -168,7 +168,7 @@ class Session:
             else timeline.record(timeline.locate(number).record)
         )
         if record.code != codes.DELIVER:
-            raise DebugError(f"record {record.number} delivers no message; `messages` lists those under way")
+            raise DebugError(f"record {record.number} delivers no message; `messages` lists the messages in flight")
         return next(sent for sent in timeline.messages if sent.record == record.number)
 
     def change_run(self, change: Callable[[Branch], Branch]) -> None:

@@ -87,7 +87,7 @@ def all_variants(pythons: Sequence[str] = ()) -> list[ExecutionVariant]:
         ExecutionVariant("again, after junk and a collection", _with_fragmented_heap),
         ExecutionVariant("with the trace kept", lambda loaded, seed, keep: _run_here(loaded, seed, keep or True)),
         ExecutionVariant("with nobody watching", _without_checks),
-        ExecutionVariant("from the plan written out", _from_plan),
+        ExecutionVariant("from the explicit fault plan", _from_plan),
         ExecutionVariant("after another scenario", _after_another),
         *(ExecutionVariant(f"worker, {method}", _in_worker(method), start_method=method) for method in _START_METHODS),
         _new_process_variant("new process, hash seed 0", (interpreter,), ("PYTHONHASHSEED", "0")),

@@ -27,7 +27,7 @@ _MOMENTS_MAX = 2_000
 
 @dataclass
 class _Moment:
-    """When `case`, with its faults written out, was the first to show a feature."""
+    """When `case`, with its faults listed explicitly, was the first to show a feature."""
 
     case: SeededScenario
     at_ns: int

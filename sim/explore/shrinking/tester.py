@@ -55,9 +55,9 @@ class CandidateTester:
     def why_not_reproduced(self, original: SeededScenario) -> str:
         """Say why no candidate fails, although the candidates only write out the faults of `original`."""
         if self._load_error:
-            problem = f"with its faults written out the scenario is invalid: {self._load_error}"
+            problem = f"with its faults listed explicitly the scenario is invalid: {self._load_error}"
             return f"seed {original.seed} fails, but {problem}"
-        return f"seed {original.seed} fails, but not with its faults written out; try sim doctor {original.path}"
+        return f"seed {original.seed} fails, but not with its faults listed explicitly; try sim doctor {original.path}"
 
     def accept_first_failing(self, candidates: Iterable[SeededScenario]) -> SeededScenario | None:
         """Return the first candidate that shows the failure, and store it in `last_accepted`. Otherwise return None."""

@@ -343,7 +343,7 @@ class _Campaign:
         if self._heap and not result.interrupted:
             result.undecided.append(f"the time was over with {format_count(len(self._heap), 'run')} left")
         if result.runs and all(tally.missed == tally.tried for tally in result.tallies.values()):
-            result.undecided.append("no fault found anything to hit")
+            result.undecided.append("no fault had a target")
 
     def _show_progress(self) -> None:
         result, planned = self.result, sum(tally.planned for tally in self.result.tallies.values())

@@ -1,4 +1,4 @@
-"""Sums up which faults met the work of each system in a sweep of real programs."""
+"""Sums up which faults hit work in progress on each system in a sweep of real programs."""
 
 from collections import Counter
 from collections.abc import Sequence

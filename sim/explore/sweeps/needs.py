@@ -27,7 +27,7 @@ class Need:
 
 
 class _FailingRun:
-    """A run with its faults written out."""
+    """A run with its faults listed explicitly."""
 
     def __init__(self, loaded: LoadedScenario, row: RunSummary) -> None:
         self.row, self._loaded = row, loaded

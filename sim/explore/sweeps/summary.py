@@ -105,9 +105,9 @@ class SweepSummary:
     """The notes of the runs that point to a problem, most frequent first."""
     known: KnownSummary = field(default_factory=KnownSummary)
     exposure: tuple[SystemExposure, ...] = ()
-    """For real programs, the faults that met the work of each system."""
+    """For real programs, the faults that hit work in progress on each system."""
     exercised: int = 0
-    """The runs with a verdict. If real programs got faults, only those runs count in which a fault met work."""
+    """The runs with a verdict. If real programs got faults, only those runs count in which a fault hit work in progress."""
     untested: int = 0
     """The runs that are unknown only because no fault met any work. They do not keep a sweep from passing."""
 
@@ -343,7 +343,7 @@ def verdict_without_failures(sweep: Sweep, summary: SweepSummary) -> tuple[Statu
 def format_confidence(summary: SweepSummary) -> str:
     """Say what a sweep without failures shows. The bound is limited to what its faults have exercised."""
     if summary.failure_rate_upper_bound is None:
-        return "no fault met work in progress, so there is no bound on the failure rate"
+        return "no fault hit work in progress, so there is no bound on the failure rate"
     bound = format_percent(summary.failure_rate_upper_bound)
     which = " in a new way" if summary.known.listed else ""
     text = f"with 95% confidence fewer than {bound} of seeds fail{which} under this scenario's distribution"
@@ -352,9 +352,9 @@ def format_confidence(summary: SweepSummary) -> str:
     if not summary.fault_counts:
         return f"{text}, which has no faults"
     if summary.exercised < summary.runs:
-        text += f", by the {format_count(summary.exercised, 'run')} in which a fault met work"
+        text += f", by the {format_count(summary.exercised, 'run')} in which a fault hit work in progress"
     missed = [system.system for system in summary.exposure if system.role and not (system.runs or system.ended_early)]
-    return f"{text}; no fault met the work of {', '.join(missed)}" if missed else text
+    return f"{text}; no fault hit work in progress on {', '.join(missed)}" if missed else text
 
 
 def _exit_status_of_run(row: RunSummary) -> int:
@@ -394,7 +394,9 @@ def sweep_html(sweep: Sweep) -> str:
     notes = [", ".join(f"{count:,} {name}" for name, count in summary.outcomes)]
     notes += map(format_note, summary.note_groups)
     notes += [f"known: {line}" for line in summary.known.lines(summary.runs_with_verdict)]
-    notes += [f"faults that met the work of {system.system}: {system.describe()}" for system in summary.exposure]
+    notes += [
+        f"faults that hit work in progress on {system.system}: {system.describe()}" for system in summary.exposure
+    ]
     if summary.runs_with_verdict and not summary.failed:
         verdict, caveat = verdict_without_failures(sweep, summary)
         notes.append(f"{STATUS_LABELS[verdict]}: {format_confidence(summary)}{caveat}")

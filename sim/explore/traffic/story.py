@@ -74,9 +74,9 @@ class Story:
     def conclusion(self) -> str:
         if self.last is None:
             return f"no node was seen with {self.value}; it may travel encrypted or compressed"
-        text = f"its last new step was at {format_ns(self.last.t_ns)} on {self.last.node}"
+        text = f"it last reached a new place at {format_ns(self.last.t_ns)} on {self.last.node}"
         if not self.faults:
-            return f"{text}; no fault {'that it needs ' if self.has_cleared_faults else ''}hit a node on its way"
+            return f"{text}; no fault {'that it needs ' if self.has_cleared_faults else ''}hit a node on its path"
         fault = self.faults[0]
         order = "then" if fault.inject_ns >= self.last.t_ns else "before that"
         return f"{text}; {order}, at {format_ns(fault.inject_ns)}, came the {describe_fired(fault)}"

@@ -205,4 +205,6 @@ def open_archive(path: Path) -> Iterator[Archive]:
         with ExitStack() as stack:
             yield Archive(path, None if path.is_dir() else stack.enter_context(tarfile.open(path)))
     except (tarfile.TarError, zlib.error, EOFError, KeyError, RecursionError):  # the last two come from bad links
-        raise Unavailable("it is no whole tar file; expected an OCI layout or the output of `docker save`") from None
+        raise Unavailable(
+            "it is not a complete tar file; expected an OCI layout or the output of `docker save`"
+        ) from None

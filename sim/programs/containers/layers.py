@@ -206,7 +206,7 @@ def _add(root: _Node, path: bytes, file: File) -> None:
         entries, name = _place(root, _normal(file.content))
         if name not in entries or stat.S_ISDIR(entries[name].file.mode):
             raise Unavailable(
-                f"{os.fsdecode(path)!r} is a hard link to {os.fsdecode(file.content)!r}, which is no file"
+                f"{os.fsdecode(path)!r} is a hard link to {os.fsdecode(file.content)!r}, which is not a file"
             )
         file = entries[name].file
     entries, name = _place(root, path)
@@ -233,7 +233,7 @@ def _place(root: _Node, path: bytes) -> tuple[dict[bytes, _Node], bytes]:
                 remaining[:0] = node.file.content.split(b"/")
                 lineage = [root] if node.file.content.startswith(b"/") else lineage
             else:
-                raise Unavailable(f"a layer puts {os.fsdecode(path)!r} below something that is no directory")
+                raise Unavailable(f"a layer puts {os.fsdecode(path)!r} below something that is not a directory")
     return lineage[-1].entries, last
 
 

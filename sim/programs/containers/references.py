@@ -151,7 +151,7 @@ def _from_engine(engine: str, name: str) -> tuple[Image, str]:
         (found,) = json.loads(_run(engine, "image", "inspect", name))
         key, sources = found["Id"], found.get("RepoDigests") or [""]
     except (ValueError, LookupError, TypeError):
-        raise _ToolFailed(engine, "something else than the JSON of one image") from None
+        raise _ToolFailed(engine, "output that is not the JSON of one image") from None
     return _remembered(key, lambda: _exported(name, lambda path: (engine, "save", "--output", path, key))), sources[0]
 
 

@@ -51,7 +51,7 @@ class BusyWatch:
         if spent and sum(spent.values()) + self._own_cpu_ns > self._limit_ns:
             raise Stuck(
                 f"{_name(max(spent, key=spent.__getitem__))} never stops working: less than a simulated second has "
-                f"taken {format_ns(self._limit_ns)} of the processor; make it wait, or raise `limits.busy`"
+                f"taken {format_ns(self._limit_ns)} of CPU time; make it wait, or raise `limits.busy`"
             )
 
     def busiest(self) -> str:

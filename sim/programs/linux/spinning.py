@@ -82,7 +82,7 @@ class Spinners:
                 self._counting_loops.update(state.address for state in cycle.states)
                 self._kernel.note(
                     f"counting spin of {thread.process.executable}",
-                    f"{_describe(thread)} counts the rounds of a loop that waits without a system call; "
+                    f"{_describe(thread)} counts the iterations of a loop that waits without a system call; "
                     "the count depends on the real machine, so this run may not repeat",
                 )
         staller = self._kernel.staller

@@ -92,7 +92,7 @@ class CommandsSucceed(Check):
         passed, killed, excused = (len(self._ends[outcome]) for outcome in ("passed", "killed", "excused"))
         parts = [f"{format_count(passed, 'command')} ended with status 0"]
         parts += [f"{killed} killed"] if killed else []
-        parts += [f"{excused} did not while faults had their effect"] if excused else []
+        parts += [f"{excused} did not while faults were active"] if excused else []
         return Verdict(self.name, "pass", ", ".join(parts), work=passed)
 
     def _why_unknown(self, record: RunRecord) -> str:
@@ -100,7 +100,7 @@ class CommandsSucceed(Check):
         for end in self._ends["unfinished"]:
             return f"{end.title} did not end; {end.emitted.event.detail}"
         if not tests:
-            return "no test command ran to its end" + ("; see `tests.spare`" if killed else "")
+            return "no test command ran to completion" + ("; see `tests.spare`" if killed else "")
         if any(end.kind in DRIVERS for end in killed) and all(end.kind == ANYTIME for end in tests):
             return "every driver was killed with its node; see `tests.spare`"
         last = tests[-1]
@@ -109,5 +109,5 @@ class CommandsSucceed(Check):
         since_ns = min((fault.since_ns for fault in record.faults), default=0)
         if last.emitted.t_ns < since_ns:
             ended = f"the last command ended at {format_ns(last.emitted.t_ns)}"
-            return f"{ended}, before the first fault at {format_ns(since_ns)}; let the faults come sooner"
+            return f"{ended}, before the first fault at {format_ns(since_ns)}; schedule the faults earlier"
         return ""

@@ -112,7 +112,9 @@ class Composer:
         if self._options.awaits_setup:
             yield from await_setup(world, limit_ns)
             if not _has_completed_setup(world):
-                raise CannotTest("no program reported `setup_complete`; `tests: {wait_for: ready}` does without")
+                raise CannotTest(
+                    "no program reported `setup_complete`; `tests: {wait_for: ready}` does not wait for it"
+                )
         if firsts := self._of_kinds(FIRST):
             first = self._random.choice(firsts)
             yield from self._run_alone(first, world.now + limit_ns, "limits.start")

@@ -218,7 +218,7 @@ class Recovery:
             return _Problem(node.name, text, "", is_final=True)
         variant = "exits" if keeps_exiting(node) else "not-ready"
         if node.name in self._loops and self._loops[node.name].is_hopeless:
-            reason = "its starts change no file, contact nobody, and fail at a later time too, so the wait ended early"
+            reason = "its restarts change no file, contact no node, and also fail later, so the wait ended early"
             return _Problem(node.name, f"{condition_of(node)}; {reason}", variant, is_final=True)
         return _Problem(node.name, condition_of(node), variant, is_final=has_ended(node))
 
@@ -253,7 +253,7 @@ class Recovery:
                 return self._unanswered(system, what, since, "no-answers" if since else "")
             if any(row.call_ns >= self._healed_ns + AT_ONCE for row in since):
                 problem = self._unanswered(system, what, since, "")
-                return problem._replace(text=f"{problem.text}; the workload has no further ones", is_final=True)
+                return problem._replace(text=f"{problem.text}; the workload has no further operations", is_final=True)
             return None
         verbs = {verb for script in scripts for verb, weight in script.mix.items() if weight}
         for verb in dict.fromkeys(row.f for row in rows if row.outcome == "ok" and row.f in verbs):
@@ -371,13 +371,15 @@ class Recovery:
     def _success(self, when: str, *, has_excuses: bool) -> Verdict | None:
         """That a program merely runs is too little to let a run pass."""
         if has_excuses:
-            return nothing_judged(NAME, "a server is down, and the scenario explains that", "liveness")
+            return nothing_judged(NAME, "a server is down, which the scenario's faults or settings explain", "liveness")
         has_signs = any(health.awaited_sign for health in self._servers().values())
         rows = (row for system in self._scripts for row in self._rows(system))
         has_answers = any(row.outcome == "ok" and row.call_ns >= self._healed_ns for row in rows)
         if not self._faults or not (has_signs or has_answers):
             return None
-        return Verdict(NAME, "pass", f"{when}, and all was well by {format_ns(self._waited_until_ns)}", "liveness")
+        return Verdict(
+            NAME, "pass", f"{when}, and everything had recovered by {format_ns(self._waited_until_ns)}", "liveness"
+        )
 
 
 def _is_ready(node: "Node") -> bool:

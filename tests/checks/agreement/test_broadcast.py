@@ -77,7 +77,7 @@ def test_a_server_that_never_comes_back_owes_no_delivery() -> None:
 def test_a_sender_delivers_its_own_message() -> None:
     sent: Row = (31, "n1", Broadcast("a"))
     assert failure(SenderDelivery(within_ns=FIVE), sent) == (
-        "n1 at 31s broadcast 'a'; by 36s it had not delivered that itself"
+        "n1 at 31s broadcast 'a'; by 36s it had not delivered that message itself"
     )
     assert status(SenderDelivery(within_ns=FIVE), sent, (35, "n1", Delivered("a"))) == "pass"
     assert status(SenderDelivery(within_ns=FIVE), sent, (35, "n2", Delivered("a"))) == "fail"

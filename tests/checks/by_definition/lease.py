@@ -1,4 +1,4 @@
-"""Leases second by second: who surely held one, and whose token was granted before whose was asked for."""
+"""Leases second by second: who certainly held one, and whose token was granted before whose was asked for."""
 
 import random
 from itertools import combinations, permutations
@@ -61,7 +61,7 @@ def rises(one: Op, other: Op) -> bool:
 
 
 def held(got: Op, ops: list[Op]) -> set[int]:
-    """The seconds in which a lease was surely held by who got it."""
+    """The seconds in which a lease was certainly held by who got it."""
     seconds: set[int] = set()
     for second in range(got.ret_ns // SECOND, got.call_ns // SECOND + TTL):  # type: ignore[operator]
         released = any(

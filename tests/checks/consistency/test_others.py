@@ -91,7 +91,7 @@ def lease(n: int, client: str, f: str, result: object, call: int, ret: int) -> O
         ),
         (
             [lease(0, "a", "acquire", 1, 0, 1), lease(1, "b", "acquire", 2, 4, 5)],
-            "acquire#1 of 2 gave b the lease at 5s, but a surely held it from 1s to 10s (acquire#0 of 1)",
+            "acquire#1 of 2 gave b the lease at 5s, but a certainly held it from 1s to 10s (acquire#0 of 1)",
         ),
         ([lease(0, "a", "acquire", 1, 0, 1), lease(1, "b", "acquire", False, 4, 5)], ""),
         (
@@ -109,13 +109,13 @@ def test_a_holder_may_acquire_again_what_it_has() -> None:
     renewed = [lease(0, "a", "acquire", 1, 0, 1), lease(1, "a", "acquire", 1, 5, 6)]
     late = lease(2, "b", "acquire", 2, 12, 13)
     assert judge_lease(History([*renewed, late]), 10 * SECOND).detail.endswith(
-        "a surely held it from 6s to 15s (acquire#1 of 1)"
+        "a certainly held it from 6s to 15s (acquire#1 of 1)"
     )
     assert judge_lease(History([*renewed, lease(2, "b", "try", False, 7, 8)]), 10 * SECOND).status == "pass"
     alone = judge_lease(History(renewed), 10 * SECOND)
     assert (alone.status, alone.detail) == (
         "unknown",
-        "nobody but its holder asked for a lease, so nothing was judged",
+        "only the holder of a lease requested it, so nothing was judged",
     )
 
 

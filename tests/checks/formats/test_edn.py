@@ -86,7 +86,7 @@ ERRORS = [
     ("1)", "line 1:2: ) closes nothing, expected a form"),
     ("[1\n2}", "line 2:2: } found, expected ] to close the [ of line 1:1"),
     ("{:a}", "line 1:1: a map of 1 forms, expected pairs of key and value"),
-    ('[ "abc', 'line 1:3: a text that does not end, expected a closing "'),
+    ('[ "abc', 'line 1:3: an unterminated string, expected a closing "'),
     ('"a\\qb"', 'line 1:3: \\q in a text, expected one of \\" \\\\ \\n \\t \\r \\b \\f \\uXXXX'),
     ('"\\ud800"', "line 1:1: half of a surrogate pair, expected text"),
     ("\\toolong", "line 1:1: \\toolong found, expected a character such as \\a, \\newline or \\u00e9"),

@@ -109,7 +109,7 @@ FILES: dict[str, tuple[str | bytes, str]] = {
         "line 2: steps [['append', 1, 3]], expected the steps of its call in line 1, [['append', 1, 2]]",
     ),
     "EDN cut short": (EDN + EDN[:30] + "\n", "line 2:1: { is not closed before the end of the file, expected }"),
-    "EDN cut in a text": (KV[:-3], 'line 1:58: a text that does not end, expected a closing "'),
+    "EDN cut in a text": (KV[:-3], 'line 1:58: an unterminated string, expected a closing "'),
     "vector cut short": ("[" + EDN, "line 1:1: [ is not closed before the end of the file, expected ]"),
     "form that is no event": (EDN + "\n:stray\n", "line 3: :stray found, expected a map such as {:process 0, :type :invoke, ..}"),
     "vector holds no event": (f"[{EDN} 7]", "line 1: 7 found, expected a map such as {:process 0, :type :invoke, ..}"),

@@ -69,7 +69,10 @@ def test_without_calls_an_operation_begins_when_its_process_completed_the_last()
     write, read, unknown, last = imported.history
     assert read.call < write.ret < unknown.call < last.call
     assert (read.key, read.arg, read.result, unknown.outcome, last.result) == (7, None, None, "unknown", 1)
-    assert "4 operations without a call: taken to begin when the process had completed the one before" in imported.notes
+    assert (
+        "4 operations without a call: assumed to begin when the process completed its previous operation"
+        in imported.notes
+    )
 
 
 def events(*rows: tuple[object, str, str, object]) -> str:
@@ -78,7 +81,7 @@ def events(*rows: tuple[object, str, str, object]) -> str:
 
 WRITE = events((0, "invoke", "write", 1), (0, "ok", "write", 1))
 CHAOS = events(("chaos", "info", "kill", None), ("nemesis", "info", "start", None))
-LEFT_OUT = "left out: 1 event of 'chaos', taken for faults and not for operations of a client"
+LEFT_OUT = "left out: 1 event of 'chaos', treated as faults and not as client operations"
 
 
 @pytest.mark.parametrize("writes", [1, LARGE // len(WRITE) + 1])

@@ -50,6 +50,6 @@ def test_other_pairs_are_values(operations: tuple[str, ...]) -> None:
 def test_pairs_that_no_call_explains_are_values_and_the_option_is_named() -> None:
     found = read("write|[7 1]|[7 1]")
     assert told(found) == [("write", None, (7, 1), None)]
-    assert found.notes == ("every value is a pair, taken for a value; --independent takes it for [key value]",)
+    assert found.notes == ("every value is a pair, which is read as one value; --independent reads it as [key value]",)
     asked = read("write|[7 1]|[7 1]", independent=True)
     assert (told(asked), asked.notes) == ([("write", 7, 1, None)], ())

@@ -94,7 +94,7 @@ def test_what_the_budget_leaves_open_is_unknown_and_says_so() -> None:
     late = judge(transactions, budget=Budget(seconds=-1.0))
     assert (late.status, late.detail) == (
         "unknown",
-        "out of time: the rest was not looked at, and another run may see more",
+        "out of time: the rest was not examined, and another run may find more",
     )
     large = judge(transactions, budget=Budget(megabytes=-(10**6)))
     assert (large.status, large.detail.split(":")[0]) == ("unknown", "out of memory")

@@ -84,7 +84,7 @@ def test_a_queue_has_the_totals_that_jepsen_gives_it() -> None:
     )
     assert totals(broken) == {"ok": ["c"], "duplicated": ["c"], "unexpected": ["z"], "lost": ["b"]}
     assert judge_total_queue(history(broken)).detail == (
-        "enqueue#1 by c2 put 'b' in the queue at event 2, and it never came out "
+        "enqueue#1 by c2 put 'b' in the queue at event 2, and it was never dequeued "
         "(1 ok, 1 lost, 1 unexpected, 1 duplicated)"
     )
 
@@ -118,7 +118,7 @@ def test_ids_repeat_as_jepsen_counts_them() -> None:
     assert [[op.op for op in ops] for ops in find_duplicate_ids(events)] == [[0, 2, 3]]
     assert judge_unique_ids(events).detail == (
         "generate#2 by c2 got the id 0 at event 5, which generate#0 by c0 had got by event 1; "
-        "it was given out 3 times (5 ids, 1 duplicated)"
+        "it was issued 3 times (5 ids, 1 duplicated)"
     )
     assert [judge_unique_ids(history(";".join(calls[:count]))).status for count in (1, 2)] == ["unknown", "pass"]
 

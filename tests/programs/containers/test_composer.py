@@ -87,7 +87,7 @@ def test_an_assertion_of_a_shell_script_counts(tmp_path):
         ({"serial_driver_x": "sleep 99"}, {}, "did not end; `limits.verify`"),
         ({"singleton_driver_x": "true"}, {}, "before the first fault"),
         ({"singleton_driver_x": "sleep 2", "finally_x": "true"}, {"spare": []}, "a driver was killed"),
-        ({"singleton_driver_x": "sleep 2"}, {"spare": []}, "no test command ran to its end"),
+        ({"singleton_driver_x": "sleep 2"}, {"spare": []}, "no test command ran to completion"),
         ({"singleton_driver_x": "sleep 2; false", "anytime_x": "true"}, {"spare": []}, "every driver was killed"),
         (
             {"serial_driver_x": "false", "eventually_x": "true"},

@@ -91,7 +91,7 @@ def test_a_sweep_names_the_system_that_nothing_hit_and_bounds_only_the_rest(proj
     assert main(arguments) == 0
     out = capsys.readouterr().out
     assert "web     service (inferred)     2    78%  pause 2" in out
-    assert out.rstrip().endswith("no fault met the work of bank, idle")
+    assert out.rstrip().endswith("no fault hit work in progress on bank, idle")
     assert main([*arguments, "--resume", "--json"]) == 0
     body = json.loads(capsys.readouterr().out)
     assert (body["reused"], body["exposure"][1]["kinds"]) == (2, {"pause": 2})

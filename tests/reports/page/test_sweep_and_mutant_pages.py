@@ -117,7 +117,7 @@ def test_a_kept_sweep_and_printed_mutants_become_pages(tmp_path: Path, monkeypat
     printed = tmp_path / "mutants.json"
     printed.write_bytes(measured())
     assert main(["report", str(printed), "-o", str(page)]) == 0
-    assert "1 of 2 deliberate bugs are found; never: raft never forgets-vote" in page.read_text()
+    assert "1 of 2 planted bugs are found; never: raft never forgets-vote" in page.read_text()
 
 
 def test_a_file_without_a_sweep_or_a_matrix_is_one_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

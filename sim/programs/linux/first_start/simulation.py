@@ -210,7 +210,7 @@ class _FirstStart:
         back_off(world, enabled=True)
         while not self.unfit and (late := never_ready(world)):
             if has_ended(late[0]) or world.now >= limit_ns:
-                self._exclude(late[0].name, "it was not ready without the other systems")
+                self._exclude(late[0].name, "it did not become ready without the other systems")
             self._step()
         ready_ns = world.now
         while not self.unfit and world.now < min(self._changed_ns + _QUIET, ready_ns + _QUIET_WAIT_MAX):

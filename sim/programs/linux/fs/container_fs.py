@@ -76,7 +76,7 @@ class ContainerRoot:
                 first = in_image.get(path, node)
                 if not isinstance(directory, LayerDirectory):
                     raise Unavailable(
-                        f"the volume {path} lies in memory, below {directory.path}; move it, or list it under `tmpfs`"
+                        f"the volume {path} is in memory, below {directory.path}; move it, or list it under `tmpfs`"
                     )
                 if first is not node and isinstance(first, LayerDirectory):
                     first.original.seen.clear()
@@ -94,7 +94,7 @@ class ContainerRoot:
                 directory.create(name, attributes)
             node = directory.lookup(name)
         if not isinstance(node, Directory):
-            raise Unavailable(f"{path} is no directory in the container, and none can be made there")
+            raise Unavailable(f"{path} is not a directory in the container, and cannot be created there")
         return node
 
     def _place(self, path: str) -> Entry:
@@ -129,7 +129,7 @@ class ContainerRoot:
     def _copy_from_job(self, bind: Bind, job_folder: Callable[[str], JobFolder]) -> None:
         directory, name, _, _ = self._place(bind.target)
         if not isinstance(directory, LayerDirectory):
-            raise Unavailable(f"the shared volume {bind.target} lies in memory; expected another path")
+            raise Unavailable(f"the shared volume {bind.target} is in memory; expected another path")
         if self._is_new:
             folder = job_folder(bind.from_job)
             directory.graft(name, top := folder.top())
@@ -151,7 +151,7 @@ class ContainerRoot:
             if self._is_new:
                 directory.graft(name, original).fill(bind.text.encode())
         elif is_folder:
-            raise Unavailable(f"the bound folder {bind.target} lies in memory; expected another path")
+            raise Unavailable(f"the bound folder {bind.target} is in memory; expected another path")
         else:  # as for a secret when /run is a tmpfs
             data = Path(original.real).read_bytes() if original.real else bind.text.encode()
             attach(directory, name, self._in_memory(data, original.attributes))

@@ -80,7 +80,9 @@ def _read_folder(folder: Path, hidden: Sequence[str]) -> Image:
         if not set(hidden).isdisjoint(name.split("/")):
             continue
         if (total := total + info.st_size) > _BYTES_MAX:
-            raise Unavailable(f"the image {folder} is larger than {_BYTES_MAX >> 30} GiB; the disk lies in memory")
+            raise Unavailable(
+                f"the image {folder} is larger than {_BYTES_MAX >> 30} GiB; the simulated disk is kept in memory"
+            )
         if stat.S_ISDIR(info.st_mode):
             image[name + "/"] = StoredFile(stat.S_IFDIR | 0o700)
         elif stat.S_ISLNK(info.st_mode):

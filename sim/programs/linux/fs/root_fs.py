@@ -114,7 +114,7 @@ def _parent_of_mount(kernel: "LinuxKernel", root: MemoryDirectory, path: str) ->
         if not isinstance(child, MemoryDirectory | HostDirectory | LayerDirectory):
             found = os.path.join(directory.path, name)
             link = f"; it is a link to {child.attributes.target}" if child.attributes.target else ""
-            raise Unavailable(f"cannot mount {path}, because {found} is no plain directory{link}")
+            raise Unavailable(f"cannot mount {path}, because {found} is not a plain directory{link}")
         directory = child
     return directory
 

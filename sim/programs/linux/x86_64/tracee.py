@@ -79,7 +79,7 @@ PLACE_MEMORY: Final = "SEEDSTORM_PLACE_MEMORY"
 
 _LAUNCH_FAILURES = {
     101: "ptrace is forbidden here; in Docker add --cap-add SYS_PTRACE, and do not run under strace or a debugger",
-    102: "this kernel takes no seccomp filter; use an ordinary Linux machine, not an emulator",
+    102: "this kernel does not support seccomp filters; use an ordinary Linux machine, not an emulator",
     103: "the stack cannot be limited to 8 MiB; raise the hard limit (ulimit -Hs)",
 }
 
