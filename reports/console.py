@@ -180,7 +180,7 @@ def _check_lines(run: Run, verbose: bool) -> Iterable[Text]:
         for line in (*verdict.because, *further):
             yield Text(f"          {line}")
     if passed:
-        yield _line("pass", f"{len(passed)} invariant{'s' * (len(passed) > 1)}", _names(passed))
+        yield _line("pass", f"{len(passed)} invariant{'s' if len(passed) > 1 else ''}", _names(passed))
     if idle:
         count = format_count(len(idle), "other check" if passed or shown else "check")
         yield Text(f"        {count:<{_NAME_WIDTH}} had nothing to judge in this run; -v lists them", "dim")

@@ -117,7 +117,7 @@ def _show_attribution(out: Console, attribution: Attribution, origin_ns: int) ->
     for number, text in enumerate(_requirements(attribution, origin_ns)):
         out.print(Text(f"  {'and' if number else 'needed':<12}{text}"))
     if irrelevant := attribution.irrelevant:
-        out.print(f"  not needed  {len(irrelevant)} other{'s' * (len(irrelevant) > 1)}: {_ids(irrelevant)}")
+        out.print(f"  not needed  {len(irrelevant)} other{'s' if len(irrelevant) > 1 else ''}: {_ids(irrelevant)}")
     if attribution.paired_comparisons:
         # Each line compares runs of the same seeds with and without one fault. The column "only one" counts the seeds
         # that fail only with the fault, and those that fail only without it. `p` is the p-value of the difference.

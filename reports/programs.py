@@ -79,7 +79,7 @@ def connection_lines(still_open: Sequence[Connection], ended: Sequence[Connectio
     yield f"{format_count(len(still_open), 'open connection')}"
     yield from (line for one in still_open for line in _connection(one, now_ns))
     if used := [one for one in ended if one.is_accepted]:
-        yield f"{len(used):,} ended" + f", of which the last {_CLOSED_MAX}" * (len(used) > _CLOSED_MAX)
+        yield f"{len(used):,} ended" + (f", of which the last {_CLOSED_MAX}" if len(used) > _CLOSED_MAX else "")
         yield from (line for one in used[-_CLOSED_MAX:] for line in _connection(one, now_ns))
     failed: dict[str, list[int]] = {}
     for one in ended:

@@ -19,7 +19,9 @@ def show_shrunk(out: Console, result: Shrunk, saved_files: SavedFiles | None) ->
     summary = ", ".join(before.changes(after)) or "nothing could be removed"
     if before.events and after.events not in (0, before.events):  # a run that crashed has no event count
         ratio = before.events / after.events
-        summary += f"; {before.events:,} -> {after.events:,} events" + f" ({ratio:,.0f} times fewer)" * (ratio >= 2)
+        summary += f"; {before.events:,} -> {after.events:,} events" + (
+            f" ({ratio:,.0f} times fewer)" if ratio >= 2 else ""
+        )
     out.print(f"  in all      {summary}")
     if not result.is_minimal:
         reason = "INTERRUPTED" if result.interrupted else "the budget ran out"
@@ -45,7 +47,7 @@ def _show_needed(out: Console, result: Shrunk) -> None:
         else ""
     )
     count_text = (
-        f"{remaining} fault{'s' * (remaining > 1)}" if remaining else describe_no_fault(result.network_description)
+        f"{remaining} fault{'s' if remaining > 1 else ''}" if remaining else describe_no_fault(result.network_description)
     )
     if result.is_minimal:
         noun = "other" if remaining else "fault"

@@ -43,9 +43,9 @@ def headline(result: StepResult) -> str:
     if known := len(result.findings) - len(result.new_findings):
         tried = f"{format_count(known, 'known finding')}; {tried}"
     if result.new_findings:
-        return format_count(len(result.new_findings), "finding") + f"; {tried}" * bool(places)
+        return format_count(len(result.new_findings), "finding") + (f"; {tried}" if places else "")
     if result.verdict == "unknown":
-        return (result.undecided or ["interrupted"])[0] + f"; {tried}" * bool(places)
+        return (result.undecided or ["interrupted"])[0] + (f"; {tried}" if places else "")
     return tried
 
 

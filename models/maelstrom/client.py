@@ -90,7 +90,7 @@ class Client(Actor):
 
     def reject(self, request: Body, reply: Body, flaw: str) -> None:
         shown = canonical(reply).decode()
-        shown = shown[:_SHOWN_MAX] + "..." * (len(shown) > _SHOWN_MAX)
+        shown = shown[:_SHOWN_MAX] + ("..." if len(shown) > _SHOWN_MAX else "")
         self.emit(MalformedReply(f"{self._server} answered {request['type']} with {shown}: {flaw}"))
         raise Timeout(self._server)
 

@@ -37,7 +37,7 @@ def build(system: System[Settings]) -> None:
         system,
         _command(settings),
         lambda own: [{"type": "init", "node_id": own, "node_ids": ids}, *neighbours],
-        logged=["send"] * settings.log_net_send + ["recv"] * settings.log_net_recv,
+        logged=(["send"] if settings.log_net_send else []) + (["recv"] if settings.log_net_recv else []),
     )
 
 

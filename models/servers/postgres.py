@@ -65,7 +65,13 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
         arguments = ["sh", "-c", 'rm -f /data/postmaster.pid; exec "$@"', "sh", *arguments]
     return Command(
         arguments,
-        setup=["sh", "-c", _SETUP + _MIGRATE * bool(migrations), f"{_TABLES}\n\n{settings.sql}".strip(), *migrations],
+        setup=[
+            "sh",
+            "-c",
+            _SETUP + (_MIGRATE if migrations else ""),
+            f"{_TABLES}\n\n{settings.sql}".strip(),
+            *migrations,
+        ],
         mounts=[settings.migrations] if migrations else [],
         files=files | ({"standby.signal": ""} if index else {}),
         ready="database system is ready to accept",

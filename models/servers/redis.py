@@ -47,7 +47,7 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
         files=files,
         ready="Ready to accept connections",
         leader=("Running mode=standalone|MASTER MODE enabled", "Connecting to MASTER"),
-        helpers=["redis-server", *["redis-check-aof"] * settings.repair_aof],
+        helpers=["redis-server", *(["redis-check-aof"] if settings.repair_aof else [])],
         remedies={} if settings.repair_aof else {"-check-aof --fix": _REMEDY},
     )
 

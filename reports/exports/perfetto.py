@@ -109,7 +109,7 @@ class _Spans:
                 handled = handlers_at.get(now, [])
                 width = self._width[name, now] = max(1, gaps.get(now, _SPAN_MAX_NS) // max(1, len(handled)))
                 fits = width * len(handled) <= gaps.get(now, _SPAN_MAX_NS)  # if not, all spans begin at `now`
-                self._begin |= {number: now + index * width * fits for index, number in enumerate(handled)}
+                self._begin |= {number: now + (index * width if fits else 0) for index, number in enumerate(handled)}
 
     def width(self, node: str, at: int) -> int:
         return self._width[node, at]

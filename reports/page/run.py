@@ -280,7 +280,7 @@ def _headline_numbers(run: Run) -> list[LabelledValue]:
     total = counts.ok + counts.fail + counts.unknown
     faults = f"{len(run.skipped)} skipped" if run.skipped else ""
     return [
-        LabelledValue("servers", f"{len(run.servers)}", f"{len(run.clients)} client{'s' * (len(run.clients) != 1)}"),
+        LabelledValue("servers", f"{len(run.servers)}", f"{len(run.clients)} client{'s' if len(run.clients) != 1 else ''}"),
         LabelledValue("virtual time", format_ns(run.virtual_ns)),
         LabelledValue("messages", f"{counts.sent:,}", lost),
         LabelledValue("operations", f"{total:,}", ", ".join(outcomes) if total else "none called"),

@@ -261,7 +261,7 @@ def _headline(summary: SweepSummary, gaps: Sequence[DetectionTime], caveat: str)
         wait = ""  # a few failures give the median no upper bound, and then it says nothing
         if median is not None and median_bounds.high is not None:
             span = f"95% CI {max(1, median_bounds.low):g} to {median_bounds.high:g}"
-            wait = f" Half of all searches find one within {median} run{'s' * (median != 1)} ({span})."
+            wait = f" Half of all searches find one within {median} run{'s' if median != 1 else ''} ({span})."
         ways = f"{len(summary.failure_groups)} ways" if len(summary.failure_groups) != 1 else "one way"
         failed = f"{summary.failed:,} of {summary.runs_with_verdict:,} runs failed"
         return f"{failed}: {share} (95% CI {bounds}), in {ways}.{wait}"

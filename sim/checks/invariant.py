@@ -82,7 +82,7 @@ class Invariant(Check):
         if self.events_under_test and not record.may_have_emitted(self.events_under_test):
             self.not_judged(f"nobody emitted {' or '.join(kind.__name__ for kind in self.events_under_test)}")
         count = self._excused_count
-        claim = f"{self.claim}; faults excused {count:,} case{'s' * (count > 1)}" if count else self.claim
+        claim = f"{self.claim}; faults excused {count:,} case{'s' if count > 1 else ''}" if count else self.claim
         verdict = (
             self._violation_verdict or self._unknown_verdict or Verdict(self.name, "pass", claim, self.verdict_kind)
         )

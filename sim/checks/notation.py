@@ -65,7 +65,7 @@ def format_some(values: Iterable[object], shown_max: int = 6) -> str:
 
 def counted(count: int, noun: str) -> str:
     """Return ``1 read`` or ``1,200 reads``."""
-    return f"{count:,} {noun}{'s' * (count != 1)}"
+    return f"{count:,} {noun}{'s' if count != 1 else ''}"
 
 
 def in_order(members: Iterable[object]) -> list[object]:

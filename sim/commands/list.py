@@ -108,7 +108,7 @@ def _scenarios(folder: str) -> list[NameAndAbout]:
             scenario = (outline_of(text, str(file), ()) if may_pull else load(file)).scenario
         except ScenarioErrors as error:
             rows.append(
-                (str(file), f"{len(error.problems)} error{'s' * (len(error.problems) > 1)}: sim validate {file}")
+                (str(file), f"{len(error.problems)} error{'s' if len(error.problems) > 1 else ''}: sim validate {file}")
             )
             continue
         expected = "" if scenario.expect == "pass" else f" [expected: {scenario.expect}]"

@@ -28,7 +28,7 @@ def execute(arguments: argparse.Namespace) -> int:
         ]
         print_json(arguments, "validate", {"files": len(files), "problems": rows})
     else:
-        print("\n".join(map(str, problems)) if problems else f"{len(files)} file{'s' * (len(files) > 1)} ok")
+        print("\n".join(map(str, problems)) if problems else f"{len(files)} file{'s' if len(files) > 1 else ''} ok")
     annotate(
         f"{len(files)} scenarios, {len(problems)} problems",
         [

@@ -94,7 +94,7 @@ def first_differing_file(record: Json, run: Run) -> list[str]:
     changed.sort(key=lambda path: path.startswith("the listing"))
     gone, new = ([path for path in one if path not in other] for one, other in ((then, now), (now, then)))
     if changed:
-        return [f"{changed[0]} differs" + f", and {len(changed) - 1} more" * (len(changed) > 1)]
+        return [f"{changed[0]} differs" + (f", and {len(changed) - 1} more" if len(changed) > 1 else "")]
     return [*(f"{path} was read only then" for path in gone[:1]), *(f"{path} is read only now" for path in new[:1])]
 
 

@@ -201,7 +201,7 @@ class Running:
         if not self._has_begun:
             return f"at {now}, before all systems are ready"
         end = world.origin + self.scenario.duration
-        return f"at {now} of {format_ns(end)}" + ", waiting for recovery or `verify`" * (world.now > end)
+        return f"at {now} of {format_ns(end)}" + (", waiting for recovery or `verify`" if world.now > end else "")
 
     def finish(
         self, after_instant: Callable[[], None] | None = None, *, before_close: Callable[[], None] | None = None

@@ -45,7 +45,7 @@ class StormWatch:
             return ""
         ((kind, _),) = kinds.most_common(1)
         nodes = sorted({name for record in self._latest if _kind_of(record) == kind for name in _nodes_of(record)})
-        names = ", ".join(nodes[:5]) + ", ..." * (len(nodes) > 5)
+        names = ", ".join(nodes[:5]) + (", ..." if len(nodes) > 5 else "")
         return f"; mostly {kind} {'between' if len(nodes) > 1 else 'on'} {names}"
 
 

@@ -85,7 +85,7 @@ def _schema_line(folder: Path | None) -> list[str]:
 def header_lines(shrunk: Shrunk) -> list[str]:
     """Describe how the failure was found and shrunk. Then list its faults and its violation."""
     before, after = shrunk.size_before, shrunk.size_after
-    faults, nodes = (f"{n} {noun}{'s' * (n != 1)}" for n, noun in ((before.faults, "fault"), (before.nodes, "node")))
+    faults, nodes = (f"{n} {noun}{'s' if n != 1 else ''}" for n, noun in ((before.faults, "fault"), (before.nodes, "node")))
     size = f"{faults}, {nodes}, {format_ns(before.duration_ns)}"
     end = "" if shrunk.is_minimal else "; it may shrink further"
     origin = f"Found by: {shrunk.found_by}; shrunk from {size} in {shrunk.runs} runs{end}."

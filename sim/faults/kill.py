@@ -96,7 +96,7 @@ class Kill(Fault):
         context.targets = tuple(name for name in selected if self._applies_to(world.nodes[name]))
         if not context.targets:
             which = f"with the output {self.printed!r}" if self.printed else repr(self.process)
-            which += " beside the main one" * self.spare_main
+            which += " beside the main one" if self.spare_main else ""
             context.skip_reason = f"no process {which} that takes SIG{self.signal} on {' '.join(self.nodes)}"
             return None
         hits = [self._signal(world.nodes[name], context.stream.child(name)) for name in context.targets]

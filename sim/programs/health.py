@@ -59,7 +59,7 @@ class Health:
 
     def record(self, ended: Exit) -> None:
         is_alike = self.last_exit is not None and self.last_exit.how == ended.how
-        self.failures_alike = ended.is_failure * (self.failures_alike + 1 if is_alike else 1)
+        self.failures_alike = (self.failures_alike + 1 if is_alike else 1) if ended.is_failure else 0
         self.failures += ended.is_failure
         self.last_exit = ended
 

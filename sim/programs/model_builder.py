@@ -56,7 +56,7 @@ def put(
     templates = dict(environment or {})
     # The variables without placeholders, which are the same on every node.
     shared = {key: value for key, value in templates.items() if with_names(value, "", system.servers) == value}
-    entry_points = tuple(entry for entry in (main, client * (client_as == "main")) if entry)
+    entry_points = tuple(entry for entry in (main, client if client_as == "main" else "") if entry)
     for server in system.servers:
         env = {key: with_names(value, server, system.servers) for key, value in templates.items()}
         argv = tuple(with_names(word, server, system.servers) for word in arguments)

@@ -165,7 +165,7 @@ class Supervised(Actor):
     def activity(self) -> str:
         """Say what the program is doing, for a message about its not being ready. It may be ""."""
         lines = list(filter(str.strip, self.output()))
-        return f"its last line{'s' * (len(lines) > 1)}: {excerpt(lines)}" if lines else ""
+        return f"its last line{'s' if len(lines) > 1 else ''}: {excerpt(lines)}" if lines else ""
 
     def on_disk_error(self, error: DiskError) -> None:
         """Do not crash the node: the program receives the error from its own `fsync`."""

@@ -218,7 +218,7 @@ def _has_doubled_number(before: Counter[Row], after: Counter[Row], found: Counte
 
 def _describe(table: str, before: Counter[Row], after: Counter[Row], found: Counter[Row]) -> Iterator[str]:
     if found == after:
-        yield from [f"{table}: as after the whole request"] * (before != after)
+        yield from [f"{table}: as after the whole request"] if before != after else []
         return
     counts = f"{format_count(found.total(), 'row')}; {before.total():,} before the request, {after.total():,} after it"
     yield f"{table}: {counts}"

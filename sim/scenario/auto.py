@@ -225,7 +225,7 @@ class _AutoGenerator(FaultGenerator):
 
     def _options(self, kind: str, stream: Stream) -> YamlOptions | None:
         """Return None for a kind that draws its own options."""
-        one, sign = stream.weighted({"random:1": 3, "leader": 2 * self.has_leader}), stream.choice(("", "-"))
+        one, sign = stream.weighted({"random:1": 3, "leader": 2 if self.has_leader else 0}), stream.choice(("", "-"))
         victim = self._stream.child("victim")  # in some seeds, one server suffers all restarts
         crashed = (
             victim.choice(self.servers) if victim.below(2) else stream.weighted({one: 6, "random:2": 1, "servers": 1})

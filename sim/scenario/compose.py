@@ -93,7 +93,10 @@ def add_services(document: Document, entry: ComposeEntry, path: str) -> tuple[st
     for name in present:
         document.positions.setdefault(("systems", name), document.position(("compose",)))
     unused = "; ".join(f"{name}: {', '.join(sorted(one.unused))}" for name, one in services.items() if one.unused)
-    return (*(f"Compose says: {line}" for line in project.warnings), *[f"without effect in {unused}"] * bool(unused))
+    return (
+        *(f"Compose says: {line}" for line in project.warnings),
+        *([f"without effect in {unused}"] if unused else []),
+    )
 
 
 def _add_one_offs(project: Project, entry: ComposeEntry, files: Sequence[str]) -> dict[str, str]:
@@ -110,7 +113,9 @@ def _add_one_offs(project: Project, entry: ComposeEntry, files: Sequence[str]) -
         if origin not in definitions:
             hint = did_you_mean(origin, tuple(definitions))
             raise ValueError(f"expected a service and its command, without options, found {origin!r}{hint}")
-        name = next(name for number in count(1) if (name := f"{origin}-run" + f"-{number}" * (number > 1)) not in known)
+        name = next(
+            name for number in count(1) if (name := f"{origin}-run" + (f"-{number}" if number > 1 else "")) not in known
+        )
         add_one_off(project, name, [origin, *command], definitions)
         added[name] = origin
     return added

@@ -100,7 +100,7 @@ def _histories(
         else:
             _complete(shared, client, draw, lost=not client.took_effect or _happens(draw, unknown / 2), wrong=wrong)
             # As in Jepsen, a client continues as a new process after an operation with an unknown outcome.
-            client.process += clients * (shared.finished_ops[-1].outcome == "unknown")
+            client.process += clients if shared.finished_ops[-1].outcome == "unknown" else 0
     for client in all_clients:
         if client.pending_op is not None:
             _complete(shared, client, draw, lost=True, wrong=0.0)

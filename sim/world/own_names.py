@@ -23,4 +23,4 @@ def top_package(module: str) -> str:
 def package_of(module: str) -> str:
     """Return the package of a built-in model, such as `models.raft`, or else the top-level package."""
     depth = 2 if top_package(module) == MODELS_PACKAGE else 1
-    return PREFIX * module.startswith(PREFIX) + ".".join(short_name(module).split(".")[:depth])
+    return (PREFIX if module.startswith(PREFIX) else "") + ".".join(short_name(module).split(".")[:depth])

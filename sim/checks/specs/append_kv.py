@@ -144,8 +144,8 @@ class AppendKv(Spec):
         read = [result for verb, result, unknown in observed if verb == "get" and not unknown]
         return (
             [result for result in read if isinstance(result, (str, tuple))]
-            + [""] * self._text
-            + [()] * (not self._text)
+            + ([""] if self._text else [])
+            + ([()] if not self._text else [])
         )
 
     def format_state(self, state: State) -> str:

@@ -56,7 +56,7 @@ class ShrunkSize:
     def __str__(self) -> str:
         kinds = Counter(self.kinds)
         listing = ", ".join(kind if count == 1 else f"{count} {kind}" for kind, count in sorted(kinds.items()))
-        faults = f"{self.faults} fault{'s' * (self.faults > 1)} ({listing})" if self.faults else "no fault"
+        faults = f"{self.faults} fault{'s' if self.faults > 1 else ''} ({listing})" if self.faults else "no fault"
         more = "" if self.finished else " or less"
         nodes = "1 node" if self.nodes == 1 else f"{self.nodes} nodes"
         return f"{faults}{more}, {nodes}, {format_ns(self.duration_ns)}"

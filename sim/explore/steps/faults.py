@@ -51,7 +51,7 @@ class StepFault:
     def rank(self, place: Place) -> int:
         """A fault after a read mostly repeats one after the write before it. A slow read is the exception."""
         is_read = self.name != "slow-reply" and bool(_CHANGES_NOTHING.match(place.step.name))
-        return RANKS[self.name] + place.is_variant + 3 * is_read
+        return RANKS[self.name] + place.is_variant + (3 if is_read else 0)
 
 
 def label_of(step: Step) -> str:

@@ -102,7 +102,7 @@ def pattern_of(value: str) -> re.Pattern[str]:
     """Match a value, but not as a part of a longer number. A number must stand alone."""
     if value.isdigit():
         return re.compile(rf"(?<![\w.$<-])(?<!\d:){value}(?![\w-]|[.:]\d)")
-    return re.compile(re.escape(value) + r"(?!\d)" * value[-1:].isdigit())
+    return re.compile(re.escape(value) + (r"(?!\d)" if value[-1:].isdigit() else ""))
 
 
 def _decoded(text: str) -> str:

@@ -178,7 +178,9 @@ class Archive:
         if len({one.config for one in found}) != 1:
             names = ", ".join(sorted({name for one in self._listed for name in one.names})) or "no name"
             problem = "several images" if found else f"no image {name!r}" if name else f"no image for {_OURS}"
-            raise Unavailable(f"it has {problem}" + f"; write PATH:NAME, with one of: {names}" * bool(self._listed))
+            raise Unavailable(
+                f"it has {problem}" + (f"; write PATH:NAME, with one of: {names}" if self._listed else "")
+            )
         image_id = "sha256:" + hashlib.sha256(self._read(found[0].config)).hexdigest()
         return cached_image(image_id) or self._unpack(image_id, found[0])
 

@@ -240,7 +240,7 @@ class Service:
         except Unavailable as error:
             if not given:  # else the program's own validation reports it
                 origin = self._others[self._name].get("x-origin", self._name)
-                advice = f"; run `docker compose build {origin}`" * is_built
+                advice = f"; run `docker compose build {origin}`" if is_built else ""
                 self.problems.append(("build" if is_built else "image", f"{error}{advice}"))
             return None
 

@@ -213,7 +213,7 @@ def sys_shmctl(thread: Thread, segment_id: Int, command: Int, address: int) -> i
         segment.removed = True
     elif command == _IPC_STAT:
         pid, user, group = astuple(segment.creator)
-        rights = IpcPerm(segment.key, user, group, user, group, segment.mode | segment.removed * _SHM_DEST)
+        rights = IpcPerm(segment.key, user, group, user, group, segment.mode | (_SHM_DEST if segment.removed else 0))
         attached = _attachments(thread.kernel, segment)
         thread.store(address, ShmidDs(rights, segment.size, shm_cpid=pid, shm_nattch=attached))
     else:

@@ -215,4 +215,4 @@ class MaelstromNode(LinuxNode):
 
 
 def _shown(line: bytes | bytearray) -> str:
-    return repr(line[:_SHOWN_MAX].decode(errors="replace")) + "..." * (len(line) > _SHOWN_MAX)
+    return repr(line[:_SHOWN_MAX].decode(errors="replace")) + ("..." if len(line) > _SHOWN_MAX else "")

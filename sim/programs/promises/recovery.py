@@ -342,7 +342,7 @@ class Recovery:
             others.append("`recovery: {back_off: false}` restarts it until the wait's limit")
         return Verdict(
             NAME, "fail", detail, "liveness", at_ns=self._waited_until_ns, variant=troubles[0].variant,
-            because=(*others, *(self._remedies() or [advice] * (not troubles[0].is_final))),
+            because=(*others, *(self._remedies() or ([advice] if not troubles[0].is_final else []))),
             identity=self._identity(troubles[0], errors),
         )  # fmt: skip
 

@@ -105,7 +105,7 @@ class Playbook(ABC):
         phases: list[tuple[Range, dict[str, object]]] = [(span, {"reads": True}) for span in self._reads if can_read]
         for span in () if "surge" in self.nemesis.keep else self._idle:
             rate_mhz = max(1, _IDLE_OPERATIONS * 10**12 // (span.high - span.low))
-            phases += [(span, {"rate": show_rate(rate_mhz)})] * (rate_mhz < entry.rate)
+            phases += [(span, {"rate": show_rate(rate_mhz)})] if rate_mhz < entry.rate else []
         return [{"at": show_exact_ns(at), "for": show_exact_ns(end - at), **rest} for (at, end), rest in phases]
 
     # What episodes are made of.

@@ -116,7 +116,7 @@ class Mixed(Playbook):
     def _callers(self) -> list[str]:
         """Selectors of the nodes that wait for replies."""
         own = [self._all(name) for name in self._applications if len(self.roles) > 1]
-        return [*own, *["clients"] * bool(self.clients)] or ["servers"]
+        return [*own, *(["clients"] if self.clients else [])] or ["servers"]
 
     @cached_property
     def _pools(self) -> list[str]:
@@ -160,7 +160,7 @@ class Mixed(Playbook):
     def _brief(self) -> list[Episode]:
         """Return the episodes during which the system as a whole goes on."""
         rivals = [self._all(name) for name in self._applications if len(self.servers[name]) > 1]
-        rivals += ["clients"] * 2 * (len(self.clients) > 1 and not self._applications)
+        rivals += ["clients"] * 2 if len(self.clients) > 1 and not self._applications else []
         return [
             *(partial(self._lost_replies, nodes) for nodes in self._busy_callers),
             *(partial(self._stall, nodes) for nodes in rivals),
@@ -234,7 +234,7 @@ class Mixed(Playbook):
         """Members of a pool die, busy or not, and perhaps with a lock. That is cheap, since nothing restarts."""
         options: YamlOptions = {"nodes": [self.random.choice(self.servers[name]) for name in pools], "spare_main": True}
         kills = [self.add("kill", options, 1 * MS, after=after + n * self._ms(100, 1200)) for n in range(2)]
-        return any(kills) * 200 * MS
+        return (200 if any(kills) else 0) * MS
 
     def _time_to_restart(self) -> int:
         return 500 * MS + self.scenario.machines.restart // len(self._applications)
@@ -243,14 +243,14 @@ class Mixed(Playbook):
         """Some resets lose a request instead, such as the acknowledgement of a job."""
         aims = [self._aim(nodes, "receive", "receive", "send") for _ in range(4)]
         resets = [self.add("connection", {}, 1 * MS, after=n * 200 * MS, aim=aim) for n, aim in enumerate(aims)]
-        return any(resets) * 700 * MS
+        return (700 if any(resets) else 0) * MS
 
     def _silence(self) -> int:
         """A caller without a timeout hangs for long, and further faults would find it idle. So this comes late."""
         if self.end - self.now > (self.end - self.nemesis.start) // 2:
             return 0
         aim = self._aim(self.random.choice(self._busy_callers), "receive", outlast=True)
-        return self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) * 300 * MS
+        return (300 if self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) else 0) * MS
 
     def _no_name(self) -> int:
         """A program must connect again while its lookups fail."""
@@ -266,21 +266,21 @@ class Mixed(Playbook):
     def _stall(self, nodes: str) -> int:
         """A program stops between two steps, while its locks and leases run out."""
         lasts = self.random.between(2000, 5000) * MS
-        return self.add("pause", {}, lasts, aim=self._aim(nodes, "receive")) * lasts // 4
+        return (lasts if self.add("pause", {}, lasts, aim=self._aim(nodes, "receive")) else 0) // 4
 
     def _slow(self, system: str) -> int:
         """A dependency gets its requests, and answers too late."""
         lasts, aim = self._ms(1500, 6000), self._aim(self._all(system), "receive", outlast=True)
         late = {"from": "random:1", "both": False, "latency": f"{self._ms(100, 3200)}ns"}
         verb, options = self.random.choice((("pause", {}), ("link", late)))
-        return self.add(verb, options, lasts, aim=aim) * lasts // 2
+        return (lasts if self.add(verb, options, lasts, aim=aim) else 0) // 2
 
     def _outage(self, system: str) -> int:
         lasts, aim = self._ms(1000, 8000), self._aim(self._all(system), "receive", "send", outlast=True)
         if self.random.below(3) == 0:  # a planned restart
             grace = self._grace(system, 10 * SECOND)
-            return self.add("deploy", {}, grace, aim=aim) * (1 * SECOND + self.scenario.machines.restart)
-        return self.crash("random:1", lasts, aim=aim, cuts=0) * lasts * 2 // 3
+            return 1 * SECOND + self.scenario.machines.restart if self.add("deploy", {}, grace, aim=aim) else 0
+        return (lasts if self.crash("random:1", lasts, aim=aim, cuts=0) else 0) * 2 // 3
 
     def _unreachable(self, system: str) -> int:
         """An external system gets its requests and answers too late, or cannot be reached at all."""
@@ -290,7 +290,7 @@ class Mixed(Playbook):
         verb, options = self.random.choice(
             (("partition", {"groups": [nodes, ["others", *self.clients]]}), ("link", late))
         )
-        return self.add(verb, options, lasts, aim=aim) * lasts // 2
+        return (lasts if self.add(verb, options, lasts, aim=aim) else 0) // 2
 
     def _failover(self, system: str) -> int:
         """A server, mostly the leader, is cut off with some clients. It may then die with what only it has."""
@@ -300,7 +300,7 @@ class Mixed(Playbook):
         far = far if self.random.below(3) else ()
         is_cut = self.add("partition", {"groups": [[one, *near], ["others", *far]]}, lasts)
         dies = (not is_cut or self.random.below(3) == 0) and self.crash(one, lasts - 500 * MS, after=500 * MS)
-        return (is_cut or dies) * (lasts + 500 * MS)
+        return lasts + 500 * MS if is_cut or dies else 0
 
     def _full_disk(self) -> int:
         return self._disk({"full": "0B"})
@@ -310,11 +310,11 @@ class Mixed(Playbook):
 
     def _disk(self, error: YamlOptions) -> int:
         nodes = self.scoped(self.random.choice(self._backends or self._services), "random:1")
-        return self.add("disk", {"nodes": nodes, **error}, self._ms(300, 1200)) * 400 * MS
+        return (400 if self.add("disk", {"nodes": nodes, **error}, self._ms(300, 1200)) else 0) * MS
 
     def _clock_jump(self) -> int:
         jump = f"{self.random.choice(('', '-'))}{self._ms(100, 100_000)}ns"
-        return self.add("clock", {"nodes": "random:1", "jump": jump}, self._ms(500, 4000)) * 100 * MS
+        return (100 if self.add("clock", {"nodes": "random:1", "jump": jump}, self._ms(500, 4000)) else 0) * MS
 
 
 class Dense(Mixed):

@@ -417,7 +417,7 @@ def _chown(thread: Thread, entry: Entry, user: int, group: int) -> int:
     is_asked = (user, group) != (-1, -1)
     is_own = old[0] == new[0] == caller.user.files and (new[1] == old[1] or caller.is_in_group(new[1]))
     is_allowed = is_own or not is_asked or bool(caller.effective & CAP_CHOWN)
-    attributes = _changing(thread, entry, inotify.IN_ATTRIB * is_asked, is_allowed=is_allowed)
+    attributes = _changing(thread, entry, inotify.IN_ATTRIB if is_asked else 0, is_allowed=is_allowed)
     if is_asked:
         attributes.owner = new
     if not isinstance(node, Directory):
@@ -452,7 +452,7 @@ def _set_times(thread: Thread, entry: Entry, given: list[Timespec] | None) -> in
         raise Errno(EINVAL)
     sets_access = access.tv_nsec != _UTIME_OMIT
     sets_modification = modification.tv_nsec != _UTIME_OMIT
-    event = sets_access * inotify.IN_ACCESS | sets_modification * inotify.IN_MODIFY
+    event = (inotify.IN_ACCESS if sets_access else 0) | (inotify.IN_MODIFY if sets_modification else 0)
     is_allowed = node.obeys(thread.credentials)
     if not is_allowed and access.tv_nsec == modification.tv_nsec == _UTIME_NOW:  # whoever may write may touch
         node.require(thread.credentials, os.W_OK)

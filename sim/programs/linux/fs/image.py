@@ -182,5 +182,7 @@ def _load(file: Path, _modified: int) -> tuple[Image, dict[str, object]]:
     with tarfile.open(fileobj=unpacked, mode="r:") as archive:
         for member in archive:
             mode, content = int(member.pax_headers["SEEDSTORM.mode"]), archive.extractfile(member)
-            image[member.name + "/" * stat.S_ISDIR(mode)] = StoredFile(mode, content.read() if content else b"")
+            image[member.name + ("/" if stat.S_ISDIR(mode) else "")] = StoredFile(
+                mode, content.read() if content else b""
+            )
         return image, json.loads(archive.pax_headers[_INPUTS])

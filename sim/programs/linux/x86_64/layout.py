@@ -72,7 +72,7 @@ def _move_stack_and_heap(real: Tracee, stub: int) -> None:
     environment = [*pointers[count + 1 :], strings_end][0]
 
     real.call("munmap", _SCRATCH + _SCRATCH_BYTES, _STACK_END - _SCRATCH - _SCRATCH_BYTES)
-    protection = PROT_READ | PROT_WRITE | PROT_EXEC * ("x" in permissions)
+    protection = PROT_READ | PROT_WRITE | (PROT_EXEC if "x" in permissions else 0)
     real.call("mmap", stack.start + shift, len(stack), protection, _FIXED_PRIVATE | _MAP_GROWSDOWN, -1, 0)
     real.memory.write(top, table + content[len(table) :])
     real.jump(real.register("rip"), top)

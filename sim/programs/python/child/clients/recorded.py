@@ -118,7 +118,7 @@ def _read_redis(redis: Any, login: dict[str, Any]) -> Tables:
         with closing(redis.Redis(db=number, **options)) as server:
             for key in sorted(server.keys())[: ROWS_MAX + 1]:
                 if server.ttl(key) == -1:
-                    name = f"{number}." * bool(number) + without_ids(key.decode(errors="backslashreplace"))
+                    name = (f"{number}." if number else "") + without_ids(key.decode(errors="backslashreplace"))
                     tables.setdefault(name, []).extend(_redis_rows(server, key))
     return tables
 

@@ -100,7 +100,7 @@ def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[
         elif result is False:
             scheduler.simulator.post("verified", "error", "", "it returned False; expected `assert` statements", ())
         elif _Assert.passed:
-            scheduler.simulator.post("verified", "pass", "", f"{count:,} assertion{'s' * (count > 1)} held", ())
+            scheduler.simulator.post("verified", "pass", "", f"{count:,} assertion{'s' if count > 1 else ''} held", ())
         else:
             scheduler.simulator.post("verified", "error", "", "it ran no `assert` statement that held", ())
 

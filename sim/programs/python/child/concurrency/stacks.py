@@ -18,7 +18,11 @@ def stacks_of(threads: Iterable[Any]) -> list[tuple[str, str, list[tuple[str, st
         while frame is not None:
             frames.append(frame)
             frame = frame.f_back
-        state = "waits" + ", without a timeout" * (thread.deadline is None) if thread.blocked else "is ready to run"
+        state = (
+            "waits" + (", without a timeout" if thread.deadline is None else "")
+            if thread.blocked
+            else "is ready to run"
+        )
         found.append((str(thread.ident), state, _places(frames)))
     task_class = getattr(sys.modules.get("asyncio"), "Task", ())
     for task in gc.get_objects():
