@@ -115,6 +115,10 @@ class NodeClock:
             for callback in self.on_step.values():
                 callback()
 
+    def stop_at(self, ns: int) -> None:
+        """Return to the simulation after the first call that ends later than `ns`, if not earlier."""
+        self.page[_LIMIT] = min(self.page[_LIMIT], ns)
+
     def let_simulation_catch_up(self) -> None:
         """Run nothing after the current call until the simulation has reached its time. A crash can land here."""
         self.page[_LIMIT] = self.page[_NOW]

@@ -8,7 +8,8 @@ import re
 import shutil
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from glob import glob
 from pathlib import Path
@@ -35,6 +36,7 @@ _SYMLINKS_MAX = 40
 _SOURCE_SUFFIXES = (".py", ".js", ".mjs", ".cjs", ".rb", ".php", ".lua", ".sh", ".sql", ".jar", ".class", ".conf")
 _OWN_FOLDERS = re.compile(r"/(|app|etc|run|tmp|var|var/run|var/tmp|dev|dev/shm|(data|proc|sys)(/.*)?)")
 """The paths at which a node has something of its own, so that no mount would show."""
+_users_path: ContextVar[Sequence[str] | None] = ContextVar("users_path", default=None)
 _RESERVED_IN_CONTAINERS = re.compile(r"/+(|dev|(proc|sys)(/.*)?)")
 _RESERVED_FOLDERS = re.compile(r"/+(|etc|dev|usr|(usr/)?(s?bin|lib|lib64)|(data|proc|sys)(/.*)?)")
 
@@ -107,10 +109,23 @@ def _servers_folder() -> str:
     return os.path.realpath(os.environ.get("SEEDSTORM_SERVERS") or Path(__file__).parents[3] / ".servers")
 
 
+@contextmanager
+def searching(path: Sequence[str]) -> Iterator[None]:
+    """Look for programs in the folders of `path`, and only then beside the Python that runs the simulator."""
+    token = _users_path.set(path)
+    try:
+        yield
+    finally:
+        _users_path.reset(token)
+
+
 def _search_path() -> Iterator[str]:
-    """Yield the host's folders of programs. Those of this Python come first, as in an activated environment."""
-    yield os.path.dirname(sys.executable)
-    for root, patterns in ((_servers_folder(), _PACKAGE_PATH), ("", (*os.get_exec_path(), *_PACKAGE_PATH))):
+    """Yield the host's folders of programs. By default those of this Python come first, as if it were activated."""
+    own = os.path.dirname(sys.executable)
+    if (given := _users_path.get()) is None:
+        yield own
+    path = os.get_exec_path() if given is None else (*given, own)
+    for root, patterns in ((_servers_folder(), _PACKAGE_PATH), ("", (*path, *_PACKAGE_PATH))):
         for pattern in patterns:
             versions = glob(root + pattern) if "*" in pattern else [root + pattern]
             yield from sorted(versions, key=lambda folder: (len(folder), folder), reverse=True)

@@ -119,6 +119,10 @@ class File:
     def unread_bytes(self) -> int:
         raise Errno(ENOTTY)
 
+    def control(self, thread: Thread, request: int, argument: int) -> int:
+        """Answer an ioctl request that only a device knows."""
+        raise Errno(ENOTTY)
+
     def pipe_size(self, wanted: int | None) -> int:
         """Return a pipe's capacity, after changing it unless `wanted` is None."""
         raise Errno(EBADF)

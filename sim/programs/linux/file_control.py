@@ -295,6 +295,7 @@ IOCTLS: Final = {control.number: control for control in _IOCTLS}
 
 @system_call
 def sys_ioctl(thread: Thread, fd: Int, request: Int, argument: int) -> int | Blocking[int]:
-    thread.file(fd)
-    control = IOCTLS.get(request % (1 << 32))
-    return -ENOTTY if control is None else control.answer(thread, fd, argument)
+    file = thread.file(fd)
+    request %= 1 << 32
+    control = IOCTLS.get(request)
+    return file.control(thread, request, argument) if control is None else control.answer(thread, fd, argument)

@@ -141,7 +141,7 @@ class FileSystem:
         if inode.unwritten_pages:
             pages = range(offset // PAGE, -(-end // PAGE))
             if pages[-1] in inode.unwritten_pages:
-                data += inode.cached[end : pages.stop * PAGE]
+                data += bytes(inode.cached[end : pages.stop * PAGE])
             if pages[0] in inode.unwritten_pages:
                 start = pages[0] * PAGE
                 data = bytes(inode.cached[start:offset]).ljust(offset - start, b"\0") + data

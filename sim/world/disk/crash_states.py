@@ -5,10 +5,12 @@ bytes in one sector. A piece may need earlier ones. A state is any set of pieces
 fault `crash` draws one such set, and `sim crash` goes through them.
 """
 
+from bisect import bisect_left, bisect_right
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
 from hashlib import shake_128
-from itertools import pairwise
+from itertools import compress, pairwise
 from typing import Final, Literal, NamedTuple
 
 from sim.world.disk.directory import EntryChange, TreeRename
@@ -20,7 +22,7 @@ from sim.world.units import PERCENT
 TEAR: Final = "a tear inside a sector"
 UNCOMMITTED: Final = "a lost name or size that the sync of another file commits on ext4"
 _JOURNAL: Final = "journal"
-_GARBAGE: Final = bytes(byte | 0x80 for byte in shake_128(b"garbage").digest(PAGE))  # never zeros, and never text
+_GARBAGE_BYTES = 1 << 20
 
 Kind = Literal["name", "size", "data"]
 
@@ -41,10 +43,17 @@ class Piece(NamedTuple):
 
 
 def pieces_of(
-    changes: Sequence[Change | EntryChange], promises: Promises, tear_at: Callable[[Write], int]
+    changes: Sequence[Change | EntryChange],
+    promises: Promises,
+    tear_at: Callable[[Write], int],
+    cuts: Mapping[Inode, Sequence[int]] | None = None,
 ) -> list[Piece]:
-    """Split changes that are in serial order. `tear_at` returns the offset at which a write may tear in a sector."""
-    splitter = _Splitter(promises)
+    """Split changes that are in serial order. `tear_at` returns the offset at which a write may tear in a sector.
+
+    A file in `cuts` is split only at the sector boundaries listed there, in ascending order. The list must include
+    both boundaries of every sector in which a write begins, ends or tears. This leaves fewer states, all of them legal.
+    """
+    splitter = _Splitter(promises, cuts or {})
     for change in changes:
         if isinstance(change, EntryChange):
             splitter.add_name(change)
@@ -58,8 +67,9 @@ def pieces_of(
 class _Splitter:
     """Holds the rules of order between pieces."""
 
-    def __init__(self, promises: Promises) -> None:
+    def __init__(self, promises: Promises, cuts: Mapping[Inode, Sequence[int]]) -> None:
         self.pieces: list[Piece] = []
+        self._cuts = cuts
         self._has_journal = promises.journal
         self._last_of_chain: dict[Hashable, int] = {}
         self._last_of_name: dict[str, int] = {}
@@ -106,18 +116,22 @@ class _Splitter:
     def add_write(self, change: Write, tear: int) -> None:
         """A file grows page by page, and never ahead of the journal. What follows a truncate lies in new blocks."""
         inode = change.inode
+        cuts = self._cuts.get(inode)
         if change.end > change.size_before:
             journal = [self._last_of_chain[_JOURNAL]] if _JOURNAL in self._last_of_chain else []
-            for start, end in _spans(max(change.offset, change.size_before), change.end, PAGE, tear):
+            for start, end in _spans(max(change.offset, change.size_before), change.end, PAGE, tear, cuts):
                 self._add(change, "size", start, end, inode, *journal)
         shrink, least = self._shrunk.get(inode, (0, change.end))
-        for start, end in _spans(change.offset, change.end, SECTOR, tear):
+        for start, end in _spans(change.offset, change.end, SECTOR, tear, cuts):
             self._add(change, "data", start, end, (inode, start // SECTOR), *([shrink] if end > least else []))
 
 
-def _spans(start: int, end: int, unit: int, tear: int) -> Iterator[tuple[int, int]]:
-    """Split a range at the multiples of `unit`, and at `tear`."""
-    cuts = {start, *range(start - start % unit + unit, end, unit), end}
+def _spans(start: int, end: int, unit: int, tear: int, only: Sequence[int] | None) -> Iterator[tuple[int, int]]:
+    """Split a range at `tear`, and at the multiples of `unit`. If `only` is given, they must be among it."""
+    if only is None:
+        cuts = {start, *range(start - start % unit + unit, end, unit), end}
+    else:
+        cuts = {start, *(at for at in only[bisect_right(only, start) : bisect_left(only, end)] if at % unit == 0), end}
     return pairwise(sorted(cuts | {tear} if start < tear < end else cuts))
 
 
@@ -159,10 +173,8 @@ def persist(
 ) -> None:
     """Write a state to the durable `names`, and to the durable content of the inodes that `file_of` returns."""
     sizes: dict[Inode, int] = {}
-    for piece, is_kept in zip(pieces, kept, strict=True):
+    for piece in _joined(compress(pieces, kept)):
         change = piece.change
-        if not is_kept:
-            continue
         if isinstance(change, EntryChange):
             change.apply(names)
             continue
@@ -174,14 +186,40 @@ def persist(
         elif piece.kind == "size":
             sizes[file] = max(size, piece.end)
             if not promises.clean_writes:
-                write_at(file.durable, piece.start, _GARBAGE[piece.start % PAGE :][: piece.end - piece.start])
+                write_garbage(file.durable, piece.start, piece.end)
         else:
             write_at(file.durable, piece.start, change.data[piece.start - change.offset : piece.end - change.offset])
-            if file.unreadable and change.covers(piece.start // SECTOR):
-                file.unreadable.discard(piece.start // SECTOR)
+            if file.unreadable:
+                sectors = range(piece.start // SECTOR, -(-piece.end // SECTOR))
+                file.unreadable.difference_update([sector for sector in sectors if change.covers(sector)])
     for file, size in sizes.items():
         del file.durable[size:]
         file.durable_extended_to = size
+
+
+def _joined(pieces: Iterable[Piece]) -> Iterator[Piece]:
+    """Join adjacent pieces of one write, so that it is not copied sector by sector."""
+    first: Piece | None = None
+    end = 0
+    for piece in pieces:
+        if first is None or piece.start != end or piece.change is not first.change or piece.kind != first.kind:
+            if first is not None:
+                yield first._replace(end=end)
+            first = piece
+        end = piece.end
+    if first is not None:
+        yield first._replace(end=end)
+
+
+def write_garbage(content: bytearray, start: int, end: int) -> None:
+    """Fill a range with bytes that are never zeros and never text. They depend only on their offsets."""
+    for first, last in _spans(start, end, _GARBAGE_BYTES, start, None):
+        write_at(content, first, _garbage()[first % _GARBAGE_BYTES : first % _GARBAGE_BYTES + last - first])
+
+
+@cache
+def _garbage() -> bytes:
+    return bytes(byte | 0x80 for byte in shake_128(b"garbage").digest(PAGE)) * (_GARBAGE_BYTES // PAGE)
 
 
 def drop_orphans(changes: Sequence[Change | EntryChange], names: dict[str, Inode]) -> None:

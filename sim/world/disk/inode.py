@@ -162,6 +162,11 @@ class Inode:
         for change in self.pop_pending(before_serial):
             change.persist()
 
+    @staticmethod
+    def excerpt(content: bytearray, start: int, end: int) -> bytes:
+        """Return a range of a file's content, for use as the data of a change."""
+        return bytes(content[start:end])
+
     def sector(self, number: int) -> bytes:
         """Return the durable bytes of a sector."""
         return bytes(self.durable[number * SECTOR : (number + 1) * SECTOR])

@@ -103,9 +103,13 @@ def _fail(volume: Volume, sync: Sync, fault: FailingSync) -> None:
     volume.write_unflushed(_leading_sectors(volume, inode, sync.serial, fault.stream))
     if fault.pages != "retain":
         dropped = inode.pop_pending(sync.serial)  # no later sync writes them
-        inode.unwritten_pages |= {sector * SECTOR // PAGE for change in dropped for sector in change.sectors()}
+        inode.unwritten_pages |= {page for change in dropped for page in _pages_of(change.sectors())}
     if fault.pages == "revert":
         volume.reload_file(inode)
+
+
+def _pages_of(sectors: range) -> range:
+    return range(sectors.start * SECTOR // PAGE, -(-sectors.stop * SECTOR // PAGE))
 
 
 def _fail_directory_sync(volume: Volume, before_serial: int, fault: FailingSync) -> None:
@@ -123,24 +127,32 @@ def _fail_directory_sync(volume: Volume, before_serial: int, fault: FailingSync)
 
 
 def _leading_sectors(volume: Volume, inode: Inode, before_serial: int, stream: Stream) -> list[Change]:
-    """Return a write for each dirty sector that reached the device before the error. These may extend the file."""
+    """Return writes for the dirty sectors that reached the device before the error. These may extend the file."""
     changes = [change for change in inode.pending if change.serial < before_serial]
-    sectors = _dirty_sectors(changes)
+    runs = _dirty_runs(changes)
+    left = stream.below(max(1, sum(map(len, runs))))
+    # A power cut draws once for each change in the device's cache, so there each sector is a change of its own.
+    is_by_sector = volume.like_a_model or bool(volume.device_cache)
     content = volume.content_after_sync(inode, before_serial)
     size = len(volume.content_after_sync(inode, before_serial=0))  # without the pending changes
     written = []
-    for sector in sectors[: stream.below(max(1, len(sectors)))]:
-        data = bytes(content[sector * SECTOR : (sector + 1) * SECTOR])
-        size = max(size, sector * SECTOR + len(data))
-        kind = Change if volume.like_a_model else Write
-        written.append(kind(inode, before_serial, changes[-1].begun_at, sector * SECTOR, data, size))
+    for run in runs:
+        reached = run[:left]
+        left -= len(reached)
+        step = 1 if is_by_sector else max(len(reached), 1)
+        for sector in reached[::step]:
+            data = inode.excerpt(content, sector * SECTOR, (sector + step) * SECTOR)
+            size = max(size, sector * SECTOR + len(data))
+            kind = Change if volume.like_a_model else Write
+            written.append(kind(inode, before_serial, changes[-1].begun_at, sector * SECTOR, data, size))
     return written
 
 
 def _sync_with_stray_write(volume: Volume, inode: Inode, sync: Sync, fault: StrayWrite) -> None:
     """Sync a file except for one random sector. If no sector is suitable, the fault is not used up."""
     volume.persist(inode, before_serial=0)  # only flushes the device's cache
-    sectors = _dirty_sectors([change for change in inode.pending if change.serial < sync.serial])
+    runs = _dirty_runs([change for change in inode.pending if change.serial < sync.serial])
+    sectors = [sector for run in runs for sector in run]
     old = {sector: inode.sector(sector) for sector in sectors}
     volume.complete(sync)
     sectors = [sector for sector in sectors if sector * SECTOR < len(inode.durable) or volume.like_a_model]
@@ -162,10 +174,16 @@ def _sync_with_stray_write(volume: Volume, inode: Inode, sync: Sync, fault: Stra
     volume.evict(inode, missed)
 
 
-def _dirty_sectors(changes: list[Change]) -> list[int]:
-    """Return the sectors that the changes write, in ascending order. Omit sectors beyond the file's final size."""
-    written = {sector: None for change in changes for sector in change.sectors()}
-    return sorted(sector for sector in written if sector * SECTOR < changes[-1].size)
+def _dirty_runs(changes: list[Change]) -> list[range]:
+    """Return the runs of sectors that the changes write, in ascending order, up to the file's final size."""
+    runs: list[range] = []
+    for written in sorted((change.sectors() for change in changes), key=lambda sectors: sectors.start):
+        stop = min(written.stop, -(-changes[-1].size // SECTOR))
+        if runs and written.start <= runs[-1].stop:
+            runs[-1] = range(runs[-1].start, max(runs[-1].stop, stop))
+        elif written.start < stop:
+            runs.append(range(written.start, stop))
+    return runs
 
 
 def _victim_sectors(volume: Volume, inode: Inode, into: str) -> list[tuple[Inode, int]]:

@@ -27,6 +27,8 @@ class Volume:
     def __init__(self, profile: DiskProfile, stream: Stream) -> None:
         self.directory = Directory()
         self.device_cache: list[Change | EntryChange] = []
+        self.new_inode: Callable[[int], Inode] = Inode
+        """Makes the inode with a given number. `sim crash` uses inodes that are cheap to copy."""
         self._last_inode_number = 0
         self.fsync_persists_name = profile.entries == "lenient"  # as on ext4
         self._writeback_age_ns, self._commit_interval_ns = profile.writeback, profile.commit_interval_ns
@@ -59,7 +61,7 @@ class Volume:
     def create_inode(self) -> Inode:
         """Return a new file without a name."""
         self._last_inode_number += 1
-        return Inode(self._last_inode_number)
+        return self.new_inode(self._last_inode_number)
 
     def wipe(self) -> None:
         """Forget all files."""
@@ -289,7 +291,7 @@ class Volume:
 
         That is its durable content, plus its changes in the device's cache, plus its earlier pending changes.
         """
-        content = bytearray(inode.durable)
+        content = inode.durable.copy()
         for change in self.device_cache:
             if isinstance(change, Change) and change.inode is inode:
                 change.apply(content)

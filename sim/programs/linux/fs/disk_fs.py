@@ -14,7 +14,7 @@ from errno import EFBIG
 from heapq import heappop, heappush
 from posix import fstat, ftruncate, pread, pwrite  # during a run, the functions of `os` are wrapped by the guard
 from signal import SIGBUS
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 from sim.programs.abi.files import Stat
 from sim.programs.abi.signals import Siginfo
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 FILE_BYTES_MAX: Final = 1 << 30
 """How far into a file data can be written. The simulated disk holds all bytes up to the last one in memory."""
-_FILE_LIMIT = f"{FILE_BYTES_MAX >> 30} GiB in a file"
+_MIRROR_PIECE_BYTES = 1 << 20
 _SPARSE_BYTES_MAX = 1 << 44
 _EXT4 = 0xEF53
 _COLLECTION_INTERVAL = (1 * SECOND, 5 * SECOND)
@@ -48,10 +48,23 @@ _STAT_COLLECTS_BYTES_MAX = 4 << 20
 _BUS_ADRERR = 2
 
 
+class AccessObserver(Protocol):
+    """Hears of everything that programs learn from the disk, before they learn it. Names are those on the disk."""
+
+    def on_lookup(self, name: str) -> None: ...
+    def on_listing(self, prefix: str) -> None: ...
+    def on_size(self, inode: Inode) -> None: ...
+    def on_read(self, inode: Inode, start: int, end: int) -> None: ...
+    def on_change(self) -> None: ...
+    def on_directory_rename(self) -> None: ...
+
+
 class DiskFileSystem:
     """The mounted disk. `attributes` are by inode number; they outlive the node, and no crash undoes their changes."""
 
     device = 3
+    file_bytes_max = FILE_BYTES_MAX
+    observer: AccessObserver | None = None
 
     def __init__(self, kernel: "LinuxKernel", files: FileSystem, attributes: dict[int, Attributes]) -> None:
         self.kernel = kernel
@@ -63,11 +76,14 @@ class DiskFileSystem:
         self.on_store: Callable[[str], None] | None = None
         """If set, stores are collected before every change, all at once, and it receives the files that had some."""
         self._attributes = attributes
-        self._link_counts = Counter(self.disk.volume.files.values())
+        self.count_links()
         self._free_numbers: list[int] = []
         self._collection_times = files.node._world.stream("node", files.node.name, "stores", files.node.incarnation)
         self._is_collection_due = False
         self.disk.collect_stores = self.collect_stores
+
+    def count_links(self) -> None:
+        self._link_counts = Counter(self.disk.volume.files.values())
 
     def mount(self, parent: Directory, name: str, prefix: str = "") -> "DiskDirectory":
         """Show the disk's names that begin with `prefix`. That of a volume is its absolute path, with a slash."""
@@ -109,6 +125,8 @@ class DiskFileSystem:
     @contextmanager
     def changing(self) -> Iterator[FileSystem]:
         """Provide the disk for one change. A crash can land between this call and the next one."""
+        if self.observer is not None:
+            self.observer.on_change()
         self.kernel.clock.let_simulation_catch_up()
         if self.on_store is not None:
             self.collect_stores()
@@ -179,6 +197,8 @@ class DiskFile(Regular):
         """The mirror without the stores that are not collected yet. The page cache can differ after a fault."""
 
     def size(self) -> int:
+        if (observer := self._system.observer) is not None:
+            observer.on_size(self._inode)
         return self._inode.size
 
     def used_bytes(self) -> int:
@@ -190,6 +210,8 @@ class DiskFile(Regular):
         return super().stat(caller)
 
     def read(self, offset: int, size: int) -> bytes:
+        if (observer := self._system.observer) is not None:
+            observer.on_read(self._inode, offset, offset + size)
         self.collect_stores(offset, offset + size)
         try:
             return self._system.files.read(self._inode, self.name, offset, size)
@@ -197,8 +219,8 @@ class DiskFile(Regular):
             raise Errno(errno_of(error)) from None
 
     def write(self, offset: int, data: bytes) -> int:
-        if offset + len(data) > FILE_BYTES_MAX:
-            raise Unsupported(f"writing beyond {_FILE_LIMIT}", EFBIG)
+        if offset + len(data) > (limit := self._system.file_bytes_max):
+            raise Unsupported(f"writing beyond {limit >> 30} GiB in a file", EFBIG)
         with self._system.changing() as files:
             count = files.write(self._inode, self.name, offset, data)
         if self._mirror is not None:
@@ -245,9 +267,12 @@ class DiskFile(Regular):
 
     @contextmanager
     def mappable(self, *, stores: bool) -> Iterator[int]:
+        if (observer := self._system.observer) is not None:
+            observer.on_read(self._inode, 0, _SPARSE_BYTES_MAX)
         if self._mirror is None:
             self._mirror = self._system.kernel.real_files.memory()
-            os.write(self._mirror, self._inode.cached)
+            for start in range(0, len(self._inode.cached), _MIRROR_PIECE_BYTES):
+                os.write(self._mirror, bytes(self._inode.cached[start : start + _MIRROR_PIECE_BYTES]))
             ftruncate(self._mirror, self.size())
             self._system.mirrored[fstat(self._mirror).st_ino] = self
         if stores and self._known is None:
@@ -273,8 +298,8 @@ class DiskFile(Regular):
         stores = list(self._stores(start // PAGE * PAGE, min(-(-end // PAGE) * PAGE, self.size())))
         lacks_space = False
         for offset, data in stores:
-            if offset >= FILE_BYTES_MAX:
-                system.kernel.observer.on_unsupported(f"storing beyond {_FILE_LIMIT}", self.name)
+            if offset >= (limit := system.file_bytes_max):
+                system.kernel.observer.on_unsupported(f"storing beyond {limit >> 30} GiB in a file", self.name)
                 break
             lacks_space = lacks_space or system.files.blocks_lacking(self._inode, offset, offset + len(data)) > 0
             system.files.write_pages(self._inode, offset, data)
@@ -362,11 +387,15 @@ class DiskDirectory(Directory):
     def lookup(self, name: str) -> VNode | None:
         files = self._system.disk.volume.files
         path = self.prefix + name
+        if (observer := self._system.observer) is not None:
+            observer.on_lookup(path)
         inode = files.get(path) or files.get(path + "/")
         return None if inode is None else self._system.node(inode, self, name)
 
     def names(self) -> list[str]:
         prefix = self.prefix
+        if (observer := self._system.observer) is not None:
+            observer.on_listing(prefix)
         below = (
             name[len(prefix) :].removesuffix("/") for name in self._system.disk.volume.files if name.startswith(prefix)
         )
@@ -392,6 +421,8 @@ class DiskDirectory(Directory):
         assert isinstance(target.directory, DiskDirectory)
         old = self.disk_name(name, node)
         new = target.directory.disk_name(target.name, node)
+        if isinstance(node, Directory) and (observer := self._system.observer) is not None:
+            observer.on_directory_rename()
         with self._system.changing() as files:
             files.rename(old, new)
         if target.node is not None:

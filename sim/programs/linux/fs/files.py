@@ -130,7 +130,7 @@ class RegularFile(StoredFile):
 
     def seek(self, offset: int, whence: int) -> int:
         """Like a file system that does not track holes, report one hole: at the end."""
-        size = self.node.size()
+        size = self.node.size() if whence >= os.SEEK_END else 0  # `sim crash` notes who asks for a size
         if whence >= os.SEEK_DATA and not 0 <= offset < size:
             raise Errno(ENXIO)
         position = (offset, self.position + offset, size + offset, offset, size)[whence]
