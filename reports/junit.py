@@ -15,6 +15,7 @@ class Case(NamedTuple):
     tag: str  # failure, error or skipped; empty if the case passes
     kind: str
     message: str
+    output: str = ""
 
 
 def junit_of(run: Run) -> bytes:
@@ -68,6 +69,8 @@ def document(name: str, cases: list[Case], wall_s: float, command: str) -> bytes
                 element, case.tag, message=escape_for_xml(case.message)[:500], type=case.kind
             )
             inner.text = escape_for_xml(f"{case.message}\n{command}".rstrip())
+        if case.output:
+            ElementTree.SubElement(element, "system-out").text = escape_for_xml(case.output)
     ElementTree.indent(root)
     text: bytes = ElementTree.tostring(root, encoding="utf-8", xml_declaration=True)
     return text

@@ -17,7 +17,7 @@ import pytest
 if TYPE_CHECKING:
     from _pytest._code.code import ExceptionInfo, TerminalRepr
 
-    from sim.explore.crashes.result import Findings
+    from sim.explore.crashes.result import Conclusion
     from sim.explore.row import RunSummary
 
 SCENARIO_FOLDER = "scenarios"
@@ -211,7 +211,7 @@ class SimRuns:
         )
 
 
-_RUNS_KEY = pytest.StashKey[list["SimRuns | Findings[Any]"]]()
+_RUNS_KEY = pytest.StashKey[list["SimRuns | Conclusion[Any]"]]()
 """The results that a test got from the fixtures."""
 
 
@@ -262,7 +262,7 @@ def sim_crash(request: pytest.FixtureRequest) -> Callable[..., Any]:
     """
 
     def run(workload: str | None = None, *, scenario: str | Path | None = None, **options: Any) -> Any:
-        result: Findings[Any]
+        result: Conclusion[Any]
         if workload is not None and scenario is None:
             from sim.explore.crashes.campaign import crash_test
             from sim.explore.crashes.commands import CrashTest

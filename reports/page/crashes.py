@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from reports.crashes import coverage_lines, format_call, headline, needs_of
+from reports.crashes import coverage_lines, finding_lines, format_call, headline, label_of, remarks
 from reports.page.document import LabelledValue, render_page
 from reports.page.text import escape_and_truncate
 from sim.execution import run_files
@@ -15,7 +15,7 @@ def crashes_page(result: CrashResult, repeats: Sequence[str]) -> str:
     """`repeats` has, for each finding, the command that runs the check on its saved disk."""
     test = result.test
     commands = [(role, getattr(test, role)) for role in ("setup", "workload", "check") if getattr(test, role)]
-    facts = [*commands, *coverage_lines(result), *(("note", note) for note in result.notes)]
+    facts = [*commands, *coverage_lines(result), *remarks(result)]
     return render_page(
         "crashes",
         {},
@@ -24,7 +24,9 @@ def crashes_page(result: CrashResult, repeats: Sequence[str]) -> str:
         sentence=_safe(headline(result)),
         numbers=[
             LabelledValue(
-                "crash points", f"{len(result.points):,}", f"{sum(bool(one.findings) for one in result.points):,} fail"
+                "crash points",
+                f"{len(result.points):,}",
+                f"{sum(bool(point.findings) for point in result.points):,} fail",
             ),
             LabelledValue("disks checked", f"{result.coverage.checked:,}", f"of {result.coverage.states:,} states"),
             LabelledValue("file system", test.filesystem, f"seed {test.seed}"),
@@ -34,7 +36,8 @@ def crashes_page(result: CrashResult, repeats: Sequence[str]) -> str:
         repeats=repeats,
         text=_safe,
         format_call=format_call,
-        needs_of=needs_of,
+        finding_lines=finding_lines,
+        label_of=label_of,
     )
 
 

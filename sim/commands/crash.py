@@ -5,17 +5,18 @@ import os
 import shlex
 import shutil
 import time
+from collections.abc import Callable
 from dataclasses import asdict
 from pathlib import Path
 
 from reports.console import console
-from reports.crashes import junit_of_crashes, show_crashes
+from reports.crashes import junit_of_crashes, show_finding, show_summary
 from reports.progress import ProgressLine
 from sim.commands import common, output
 from sim.commands.usage import UsageError
 from sim.commands.workers import executor_of, report_worker_errors, worker_options
-from sim.explore.crashes.commands import FAULTS, CrashTest, CrashTestError
-from sim.explore.crashes.result import CrashResult
+from sim.explore.crashes.commands import FAULTS, THREAD_ORDERS, CrashTest, CrashTestError
+from sim.explore.crashes.result import CrashResult, Finding
 from sim.explore.steps.faults import FAULTS as STEP_FAULTS
 from sim.output.suggestions import did_you_mean
 from sim.programs.host import Unavailable
@@ -23,29 +24,54 @@ from sim.programs.linux.x86_64.build import built_parts
 from sim.world.quantities import DURATION
 from sim.world.units import SECOND
 
-_OF_COMMANDS = ("check", "setup", "filesystem", "states", "timeout", "env", "mount")
-_OF_SCENARIOS = ("time_limit", "depth", "set", "resume")
+_OF_COMMANDS = ("check", "setup", "filesystem", "states", "thread_orders", "timeout", "env", "mount")
+_OF_SCENARIOS = ("depth", "set", "resume")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument_group("a scenario: try a fault after each of its steps").add_argument
     add("file", nargs="?", metavar="SCENARIO", help="such as scenarios/services/payments.yaml")
-    add("--for", dest="time_limit", type=_seconds, metavar="TIME", help="start new runs for this long, such as 10m")
     add("--depth", type=int, choices=(1, 2), default=1, help="2 adds a second fault during the retry or recovery")
     add("--resume", action="store_true", help="reuse the runs of the last search, and continue it")
     add("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")
-    add = parser.add_argument_group("a command: crash it after each file call, and check every disk").add_argument
-    add("--workload", metavar="COMMAND", help="changes files in its working directory, and ends")
-    add("--check", default="", metavar="COMMAND", help="judges a crashed disk; its input is what the workload printed")
-    add("--setup", default="", metavar="COMMAND", help="prepares the disk; all that it writes is durable")
-    add("--filesystem", choices=("ext4", "posix"), default="ext4", help="what a power cut may do (default: ext4)")
-    add("--states", type=common.parse_jobs, default=32, metavar="N", help="try all states of a point up to N (32)")
-    add("--timeout", type=_timeout, default="60s", metavar="TIME", help="virtual time for each command (default: 60s)")
-    add("--env", type=_variable, action="append", default=[], metavar="NAME=VALUE", help="a variable for all commands")
-    add("--mount", action="append", default=[], metavar="DIR", help="a further folder that the commands may read")
+    add = parser.add_argument_group("a command: crash it after each file system call, and check the disk").add_argument
+    add("--workload", metavar="COMMAND", help="writes to its working directory, and prints a line after each commit")
+    add(
+        "--check",
+        default="",
+        metavar="COMMAND",
+        help="opens a crashed disk, and fails if data is wrong; its standard input is the workload's output so far",
+    )
+    add("--setup", default="", metavar="COMMAND", help="prepares the disk; everything that it writes is durable")
+    add("--filesystem", choices=("ext4", "posix"), default="ext4", help="the rules for a power cut (default: ext4)")
+    add(
+        "--states",
+        type=common.parse_jobs,
+        default=32,
+        metavar="N",
+        help="try every disk state of a crash point if it has at most N (default: 32)",
+    )
+    add(
+        "--thread-orders",
+        type=common.parse_jobs,
+        default=THREAD_ORDERS,
+        metavar="N",
+        help=f"how many schedules to try if several threads write (default: {THREAD_ORDERS})",
+    )
+    add("--timeout", type=_timeout, default="60s", metavar="TIME", help="simulated time per command (default: 60s)")
+    add(
+        "--env",
+        type=_variable,
+        action="append",
+        default=[],
+        metavar="NAME=VALUE",
+        help="set a variable for all commands",
+    )
+    add("--mount", action="append", default=[], metavar="DIR", help="let the commands read this directory too")
     add = parser.add_argument
+    add("--for", dest="time_limit", type=_seconds, metavar="TIME", help="start new runs for this long, such as 10m")
     add("--faults", type=_names, metavar="A,B", help="only these faults, such as kill,power-cut (default: all)")
-    add("--seed", type=common.parse_seed, help="orders threads, and draws the samples (default: 1, or the scenario's)")
+    add("--seed", type=common.parse_seed, help="seeds thread orders and sampling (default: 1, or the scenario's)")
     add(
         "-o",
         "--output",
@@ -62,23 +88,34 @@ def options(parser: argparse.ArgumentParser) -> None:
 
 
 def execute(arguments: argparse.Namespace) -> int:
+    if arguments.file is None and arguments.set:  # `--set` abbreviated `--setup` before scenarios had an option `--set`
+        arguments.setup, arguments.set = arguments.set[-1], []
     _check_options(arguments)
     if arguments.file is not None:
         from sim.commands import crash_scenario
 
         return crash_scenario.execute(arguments)
-    with common.errors_in_junit(arguments.junit, arguments.workload):
-        result = _run(arguments)
+    out = console(plain=arguments.plain, color=arguments.color)
+    progress = ProgressLine(quiet=arguments.json or arguments.quiet)
     folder = None if arguments.no_save else Path(arguments.save, "crash")
-    repeats = [] if folder is None else _save(result, folder)
-    page = "" if folder is None else str(folder / "index.html")
+    with common.errors_in_junit(arguments.junit, arguments.workload):
+        test = _test_of(arguments)
+
+        def on_finding(number: int, finding: Finding) -> None:
+            repeat, report = ("", "") if folder is None else _save_finding(folder, number, finding, test)
+            if not arguments.json:
+                progress.clear()
+                show_finding(out, number, finding, repeat, report, verbose=arguments.verbose)
+                out.file.flush()
+
+        result = _run(test, arguments, progress, on_finding)
+    page = "" if folder is None else _save_result(folder, result)
     if arguments.junit:
         common.write(arguments.junit, junit_of_crashes(result, time.monotonic() - arguments.began))
     if arguments.json:
         output.print_json(arguments, "crash", _as_json(result, folder))
     else:
-        out = console(plain=arguments.plain, color=arguments.color)
-        show_crashes(out, result, repeats, page, verbose=arguments.verbose)
+        show_summary(out, result, page)
     return result.exit_status
 
 
@@ -92,7 +129,7 @@ def _check_options(arguments: argparse.Namespace) -> None:
     defaults = parser.parse_args([])
     for name in _OF_COMMANDS if has_scenario else _OF_SCENARIOS:
         if getattr(arguments, name) != getattr(defaults, name):
-            option = "for" if name == "time_limit" else name
+            option = name.replace("_", "-")
             raise UsageError(f"--{option} applies only to {'--workload' if has_scenario else 'a scenario'}")
     known, names = STEP_FAULTS if has_scenario else FAULTS, arguments.faults or ()
     for name in names:
@@ -102,51 +139,86 @@ def _check_options(arguments: argparse.Namespace) -> None:
         raise UsageError("argument --faults: recovery needs kill or power-cut too")
 
 
-def _run(arguments: argparse.Namespace) -> CrashResult:
+def _test_of(arguments: argparse.Namespace) -> CrashTest:
+    for mount in arguments.mount:
+        if not os.path.exists(mount):
+            raise UsageError(f"--mount: {mount!r} does not exist")
+    return CrashTest(
+        arguments.workload, arguments.check, arguments.setup, arguments.filesystem, arguments.faults or FAULTS,
+        arguments.states, 1 if arguments.seed is None else arguments.seed, arguments.timeout, tuple(arguments.env),
+        tuple(map(os.path.abspath, arguments.mount)), time_limit_s=arguments.time_limit,
+        thread_orders=arguments.thread_orders,
+    )  # fmt: skip
+
+
+def _run(
+    test: CrashTest, arguments: argparse.Namespace, progress: ProgressLine, on_finding: Callable[[int, Finding], None]
+) -> CrashResult:
     try:
         built_parts()
     except Unavailable as error:
         raise UsageError(str(error)) from None
     from sim.explore.crashes.campaign import crash_test  # it exists only on Linux
 
-    for mount in arguments.mount:
-        if not os.path.exists(mount):
-            raise UsageError(f"--mount: there is no {mount!r}")
-    test = CrashTest(
-        arguments.workload, arguments.check, arguments.setup, arguments.filesystem, arguments.faults or FAULTS,
-        arguments.states, 1 if arguments.seed is None else arguments.seed, arguments.timeout, tuple(arguments.env),
-        tuple(map(os.path.abspath, arguments.mount)),
-    )  # fmt: skip
     executor = executor_of(arguments).replace("process:1", "serial", arguments.jobs == 1)
-    progress = ProgressLine(quiet=arguments.json or arguments.quiet)
     try:
-        return report_worker_errors(lambda: crash_test(test, executor, progress.show))
+        return report_worker_errors(lambda: crash_test(test, executor, progress.show, on_finding))
     except CrashTestError as error:
         raise UsageError(str(error)) from None
     finally:
         progress.clear()
 
 
-def _save(result: CrashResult, folder: Path) -> list[str]:
-    """Replace the earlier page and disks. Returns for each finding the command that runs the check on its disk."""
-    from reports.page.crashes import crashes_page
+def _save_finding(folder: Path, number: int, finding: Finding, test: CrashTest) -> tuple[str, str]:
+    """Save the disk and the report. Returns the command that runs the check on the disk, and the report's path."""
     from sim.explore.crashes.disks import write_folder
 
-    repeats = []
+    own = folder / f"finding-{number}"
+    if number == 1:
+        _clear(folder)
+    try:
+        write_folder(finding.disk, own / "data")
+        (own / "workload.out").write_bytes(finding.printed)
+    except OSError as error:
+        raise UsageError(f"{error.filename or own}: {error.strerror}") from None
+    return _repeat_command(own, test), _save_report(own, finding, test)
+
+
+def _save_report(own: Path, finding: Finding, test: CrashTest) -> str:
+    from reports.crash_markdown import markdown_of
+
+    common.write(path := str(own / "report.md"), markdown_of(finding, test).encode())
+    return path
+
+
+def _repeat_command(own: Path, test: CrashTest) -> str:
+    check = test.on_host("check", "../workload.out")
+    return f"(cd {shlex.quote(str(own / 'data'))} && {check})" if check else str(own / "data")
+
+
+def _clear(folder: Path) -> None:
+    """Remove the findings of the previous test."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
         for old in folder.glob("finding-[0-9]*"):
             shutil.rmtree(old)
-        for number, finding in enumerate(result.findings, 1):
-            own = folder / f"finding-{number}"
-            write_folder(finding.disk, own / "data")
-            (own / "workload.out").write_bytes(finding.printed)
-            check = result.test.on_host("check", "../workload.out")
-            repeats.append(f"(cd {shlex.quote(str(own / 'data'))} && {check})" if check else str(own / "data"))
     except OSError as error:
         raise UsageError(f"{error.filename}: {error.strerror}") from None
-    common.write(str(folder / "index.html"), crashes_page(result, repeats).encode())
-    return repeats
+
+
+def _save_result(folder: Path, result: CrashResult) -> str:
+    """Write the page, and complete the reports. Returns the page's path."""
+    from reports.page.crashes import crashes_page
+
+    if not result.findings:
+        _clear(folder)
+    repeats = []
+    for number, finding in enumerate(result.findings, 1):
+        repeats.append(_repeat_command(own := folder / f"finding-{number}", result.test))
+        if finding.also:  # these came after the report was written
+            _save_report(own, finding, result.test)
+    common.write(page := str(folder / "index.html"), crashes_page(result, repeats).encode())
+    return page
 
 
 def _as_json(result: CrashResult, folder: Path | None) -> output.Crash:
@@ -160,6 +232,12 @@ def _as_json(result: CrashResult, folder: Path | None) -> output.Crash:
             check=finding.check,
             states=finding.states,
             artefact=None if folder is None else str(folder / f"finding-{number}"),
+            lost=None if finding.loss is None else finding.loss.extent,
+            crashes=finding.crashes,
+            recovery_calls=[asdict(call) for call in finding.recovery_calls],
+            check_output=finding.check_output,
+            also=finding.also,
+            thread_order=finding.thread_order,
         )
         for number, finding in enumerate(result.findings, 1)
     ]

@@ -435,7 +435,7 @@ class Unguarded(TypedDict):
 
 
 class CrashFinding(TypedDict):
-    """One mistake. `needs` is kill, ext4 or posix. `states` counts the different disks that fail by it."""
+    """One bug. `needs` is kill, ext4 or posix. `states` counts the different disks that failed because of it."""
 
     kind: str
     sentence: str
@@ -444,7 +444,13 @@ class CrashFinding(TypedDict):
     calls: list[dict[str, Any]]
     check: str
     states: int
-    artefact: str | None  # the folder with the crashed disk, and the workload's output by then
+    artefact: str | None  # the folder with the crashed disk, the workload's output by then, and report.md
+    lost: NotRequired[str | None]  # last-commit, older-data or whole-store
+    crashes: NotRequired[list[str]]  # each fault that led to the disk, in order
+    recovery_calls: NotRequired[list[dict[str, Any]]]  # the recovery's calls up to the second crash
+    check_output: NotRequired[list[str]]
+    also: NotRequired[list[str]]  # the sentences of further failures with the same cause
+    thread_order: NotRequired[int]
 
 
 class Crash(TypedDict):

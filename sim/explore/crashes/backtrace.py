@@ -1,7 +1,7 @@
-"""Finds the lines of source from which a program has made a call. It needs binutils, and debug information.
+"""Finds the lines of source from which a program has made a call.
 
-The stack is unwound with the call frame information of each binary, as `readelf` interprets it, so programs need no
-frame pointers. `addr2line` names the places.
+Native code needs binutils and debug information. Its stack is unwound with the call frame information of each binary,
+as `readelf` interprets it, so programs need no frame pointers. `addr2line` names the places. Python needs PyStack.
 """
 
 import os
@@ -14,14 +14,17 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from sim.programs.linux.calls import Errno
-from sim.programs.linux.x86_64.tracee import Tracee
+from sim.programs.linux.tasks import Thread
+from sim.programs.linux.unwinding import Frame, NoStacks, runs_python, stacks_of
 
 _STACK_BYTES = 64 << 10
 _FRAMES_MAX = 40
 _LINES_MAX = 3
+_PYTHON_LINES_MAX = 6
 _LIBRARY = re.compile(r"^/usr/(include|lib)/|^/rustc/|/sysdeps/|/go[\d.-]*/src/(?!\w+\.)|^<")
 """The sources of runtimes and standard libraries."""
 _RUNTIME = re.compile(r"(libc|libpthread|libstdc\+\+|ld-linux)[.-]")
+_INTERPRETER = re.compile(r"(lib)?python3")
 _SEGMENT = re.compile(r"^ +LOAD +(\w+) (\w+) \w+ (\w+)", re.MULTILINE)
 
 
@@ -40,6 +43,7 @@ class Stack(NamedTuple):
     rbp: int
     memory: bytes
     code: list[_Mapping]
+    python: list[Frame]
 
 
 class _Rule(NamedTuple):
@@ -51,24 +55,43 @@ class _Rule(NamedTuple):
     rbp_at: int | None = None
 
 
-def capture_stack(real: Tracee) -> Stack | None:
+def capture_stack(thread: Thread) -> Stack:
+    real = thread.real
     rip, rsp, rbp = real.frame_registers
     code = [
         _Mapping(int(span.partition("-")[0], 16), int(span.partition("-")[2], 16), int(offset, 16), " ".join(path))
         for span, permissions, offset, _, _, *path in real.mappings()
         if "x" in permissions
     ]
+    memory = b""
     with suppress(Errno):
-        return Stack(rip, rsp, rbp, real.memory.read_some(rsp, _STACK_BYTES), code)
-    return None
+        memory = real.memory.read_some(rsp, _STACK_BYTES)
+    return Stack(rip, rsp, rbp, memory, code, _python_frames(thread))
+
+
+def _python_frames(thread: Thread) -> list[Frame]:
+    """A native library may write in a thread of its own. The main thread then shows which Python call waits for it."""
+    with suppress(NoStacks):
+        if runs_python(thread.process):
+            stacks = stacks_of(thread.process, native=False)
+            return stacks.get(thread.tid) or stacks.get(thread.process.pid, [])
+    return []
 
 
 def source_lines(stack: Stack, folder: str) -> list[str]:
     """Return the innermost frames outside of the standard libraries, each as `file:line in function`."""
+    python = [frame for frame in stack.python if not frame.is_standard] or stack.python
+    return [*_native_lines(stack, folder), *map(str, python[:_PYTHON_LINES_MAX])]
+
+
+def _native_lines(stack: Stack, folder: str) -> list[str]:
     found: list[str] = []
     for path, address in _frames(stack):
-        if _RUNTIME.match(os.path.basename(path)):
+        name = os.path.basename(path)
+        if _RUNTIME.match(name):
             continue
+        if stack.python and (_INTERPRETER.match(name) or not _has_line_table(path)):
+            break  # the rest says nothing, and unwinding a large extension module takes seconds
         lines = _tool("addr2line", "--functions", "--inlines", "--demangle", "--exe", path, hex(address)).splitlines()
         if lines[1:2] == ["go.go:?"]:  # binutils cannot read the line tables of recent Go
             lines = _tool("go", "tool", "addr2line", path, given=f"{address:#x}\n").splitlines()
@@ -82,6 +105,10 @@ def source_lines(stack: Stack, folder: str) -> list[str]:
     return found[:_LINES_MAX]
 
 
+def _has_line_table(path: str) -> bool:
+    return "debug_line" in _tool("readelf", "--section-headers", "--wide", path)
+
+
 def _frames(stack: Stack) -> Iterator[tuple[str, int]]:
     """Yield the binary of each frame, and an address in its call instruction as the binary counts them."""
     rip, rsp, rbp = stack[:3]
@@ -91,13 +118,15 @@ def _frames(stack: Stack) -> Iterator[tuple[str, int]]:
         return int.from_bytes(stack.memory[at : at + 8], "little") if at >= 0 else 0
 
     for _ in range(_FRAMES_MAX):
-        mapping = next((one for one in stack.code if one.start < rip <= one.end and os.path.isfile(one.path)), None)
+        mapping = next(
+            (code for code in stack.code if code.start < rip <= code.end and os.path.isfile(code.path)), None
+        )
         address = None if mapping is None else _address_of(mapping.path, rip - 1 - mapping.start + mapping.offset)
         if mapping is None or address is None:
             return
         yield mapping.path, address
         rules = _rules(mapping.path)
-        rule = rules[bisect_right(rules, address, key=lambda one: one.address) - 1]
+        rule = rules[bisect_right(rules, address, key=lambda rule: rule.address) - 1]
         if not rule.register:
             return
         rsp = (rsp if rule.register == "rsp" else rbp) + rule.offset

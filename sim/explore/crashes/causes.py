@@ -1,16 +1,16 @@
-"""Finds the mistake behind a failing state: the call that was lost or torn, and the one that needed it.
+"""Finds the cause of a failing state: the call that was lost or torn, and the later call that needed it.
 
-A state is moved back to the first point at which it fails, and is then given back every lost call that the failure does
-not need. A state that contains a known mistake costs no further runs.
+A state is moved back to the first point at which it fails. It then gets back every lost call that the failure does not
+need. A state that contains a known cause takes no further runs.
 """
 
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from functools import lru_cache
 from typing import Literal, NamedTuple
 
-from sim.explore.crashes.running import Point, Recording
+from sim.explore.crashes.recording import Point, Recording
 from sim.explore.crashes.states import KILL, Crashes, Lost
 from sim.world.disk.promises import PROMISES
 
@@ -22,9 +22,10 @@ _GENERATED = re.compile(r"(?<=tmp)[\w.]{6,}$|(?<=/)[0-9a-f]{2}(?=/)|[0-9a-f]{16,
 
 
 class Cause(NamedTuple):
-    """A mistake, and the simplest state that shows it. Causes with the same `key` are one finding.
+    """A bug, and the simplest state that shows it. Causes with the same `key` are the same bug.
 
-    `calls` and `point` are points of the recording: those that the sentence names, and that of the crash.
+    `calls` are the points that the sentence names, and `point` is the point of the crash. Causes that share one of
+    their `groups` have the same fix, and become one finding. `error` describes a call that was made to fail.
     """
 
     kind: Kind
@@ -33,10 +34,13 @@ class Cause(NamedTuple):
     calls: tuple[int, ...]
     point: int
     lost: Lost
+    groups: tuple[Hashable, ...] = ()
+    cut: int | None = None
+    error: str = ""
 
 
 def pattern(file: str) -> str:
-    """Files that differ only in generated parts of their names play the same part."""
+    """Files that differ only in generated parts of their names have the same role."""
     return _GENERATED.sub("0", file)
 
 
@@ -62,48 +66,65 @@ class Causes:
         self._check = fails
         self.at = lru_cache(maxsize=8)(lambda index: Crashes(recording, index))
         self._known: list[Cause] = []
+        self._of_kills: dict[int, Cause] = {}  # by point
 
     def _fails(self, index: int, lost: Lost) -> bool:
         return self._check(self.at(index), lost)
 
     def of(self, crashes: Crashes, lost: Lost) -> Cause:
-        if self._check(crashes, KILL):
-            return self._not_atomic(crashes.index)
-        kept = crashes.kept(lost)
-        cause = next((known for known in self._known if self._contains(crashes, kept, known)), None)
+        index = crashes.index
+        if index not in self._of_kills and self._fails(index, KILL):
+            self._not_atomic(index)
+        if index in self._of_kills:
+            return self._of_kills[index]
+        if crashes.cut is not None:
+            return self._not_atomic(index - 1) if self._fails(index - 1, KILL) else self._cut_short(crashes)
+        cause = self.known_in(crashes, lost)
         if cause is None:
-            cause = self._reduce(crashes.index, lost)
+            cause = self._reduce(index, lost)
             self._known.append(cause)
         return cause
+
+    def known_in(self, crashes: Crashes, lost: Lost) -> Cause | None:
+        """Return a known cause that a power cut contains. This runs no check."""
+        if not lost:
+            return None
+        if crashes.index in self._of_kills:
+            return self._of_kills[crashes.index]
+        kept = crashes.kept(lost) if self._known else []
+        return next((known for known in self._known if self._contains(crashes, kept, known)), None)
 
     def _contains(self, crashes: Crashes, kept: list[bool], cause: Cause) -> bool:
         points = self._points
         if cause.kind == "not-atomic":
             return False
-        survivors = [call for call, numbers in crashes.calls.items() if any(kept[number] for number in numbers)]
+        survivors = {call for call, numbers in crashes.calls.items() if any(kept[number] for number in numbers)}
         for call, numbers in crashes.calls.items():
-            if signature(points[call]) != signature(points[cause.calls[0]]) or all(kept[one] for one in numbers):
+            if signature(points[call]) != signature(points[cause.calls[0]]) or all(kept[number] for number in numbers):
                 continue
             if cause.kind == "torn":
                 is_there = call in survivors
             elif cause.kind == "not-durable":
                 is_there = crashes.point.printed > points[call].printed
             else:
-                later = (
-                    one for one in range(call + 1, crashes.index + 1) if one in survivors or one not in crashes.calls
-                )
-                is_there = any(signature(points[one]) == signature(points[cause.calls[1]]) for one in later)
+                later = (at for at in range(call + 1, crashes.index + 1) if at in survivors or at not in crashes.calls)
+                is_there = any(signature(points[at]) == signature(points[cause.calls[1]]) for at in later)
             if is_there:
                 return True
         return False
 
     def _not_atomic(self, index: int) -> Cause:
-        """A kill fails at a row of points. The calls that begin and end the row would have to be atomic together."""
+        """A kill fails at consecutive points. The calls that begin and end them would have to be atomic together."""
         first = last = index
         while first > 0 and self._fails(first - 1, KILL):
             first -= 1
         while last + 1 < len(self._points) and self._fails(last + 1, KILL):
             last += 1
+        cause = self._not_atomic_between(first, last)
+        self._of_kills |= dict.fromkeys(range(first, last + 1), cause)
+        return cause
+
+    def _not_atomic_between(self, first: int, last: int) -> Cause:
         begin = self._points[first]
         if last + 1 == len(self._points):
             sentence = f"from {describe(begin)} on, the check rejects the files even if nothing is lost"
@@ -113,6 +134,12 @@ class Causes:
         advice = "it is printed before the work is done" if begin.name == "print" else "the two are not atomic"
         key = ("not-atomic", signature(begin))
         return Cause("not-atomic", key, f"{sentence}: {advice}", (first, last + 1), first, KILL)
+
+    def _cut_short(self, crashes: Crashes) -> Cause:
+        point, index = crashes.point, crashes.index
+        sentence = f"a kill can cut {describe(point)} short, and the check rejects the partial write"
+        groups = (("torn", signature(point)),)
+        return Cause("torn", ("cut", signature(point)), sentence, (index,), index, KILL, groups, crashes.cut)
 
     def _first_failing(self, index: int, lost: Lost) -> int:
         while index > 0 and not self._fails(index - 1, KILL) and self._fails(index - 1, lost):
@@ -128,7 +155,8 @@ class Causes:
         crashes = self.at(self._first_failing(crashes.index, lost))
         index = crashes.index
         kept = crashes.kept(lost)
-        call, numbers = next((call, own) for call, own in crashes.calls.items() if not all(kept[one] for one in own))
+        damaged = ((call, own) for call, own in crashes.calls.items() if not all(kept[number] for number in own))
+        call, numbers = next(damaged)
         if call == index and self._fails(index - 1, KILL):
             return self._not_atomic(index - 1)
         whole = crashes.losing(numbers, lost)
@@ -149,7 +177,8 @@ class Causes:
         else:
             how = f"the file has its new size, but {'zeros' if self._has_journal else 'garbage'} in place of data"
         sentence = f"{describe(point)} can reach the disk in part: {how}"
-        return Cause("torn", ("torn", signature(point)), sentence, (call,), crashes.index, lost)
+        key = ("torn", signature(point))
+        return Cause("torn", key, sentence, (call,), crashes.index, lost, (key,))
 
     def _unsynced(self, call: int, index: int, lost: Lost) -> Cause:
         earlier, later = self._points[call], self._points[index]
@@ -161,13 +190,18 @@ class Causes:
         missing = (
             f"the sync of {shown} between them does not cover it" if has_sync else f"no fsync of {shown} between them"
         )
+        groups = (("missing sync", signature(earlier), pattern(target), later.role),)
         if later.name == "print":
             sentence = f"{describe(earlier)} can be lost after {describe(later)}: {missing}"
-            return Cause("not-durable", ("not-durable", pattern(target)), sentence, (call, index), index, lost)
+            return Cause("not-durable", ("not-durable", pattern(target)), sentence, (call, index), index, lost, groups)
         sentence = f"{describe(later)} can reach the disk before {describe(earlier)}: {missing}"
-        return Cause(
-            "reordered", ("reordered", pattern(target), signature(later)), sentence, (call, index), index, lost
-        )
+        if earlier.role != later.role and not has_sync:
+            sentence = (
+                f"the recovery's {describe(later)} can reach the disk before the workload's {describe(earlier)}: "
+                f"the workload stopped before an fsync of {shown}, and the recovery does not make up for it"
+            )
+        key = ("reordered", pattern(target), signature(later))
+        return Cause("reordered", key, sentence, (call, index), index, lost, groups)
 
     def _files_of(self, crashes: Crashes, call: int) -> str:
         """Name the files in which a call is still pending."""

@@ -1,12 +1,14 @@
-"""Copies of a simulated disk: a snapshot of a running one, and the files that a crash leaves."""
+"""Copies of a simulated disk: a snapshot of a running disk, and the files that a crash leaves."""
 
 import hashlib
 import os
 import stat
-from collections.abc import Mapping, Sequence
+import zlib
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from sim.explore.crashes.content import Content, LoggedInode, as_bytearray, content_of
 from sim.programs.linux.fs.vfs import Attributes
 from sim.world.disk import crash_states
 from sim.world.disk.crash_states import Piece
@@ -15,39 +17,47 @@ from sim.world.disk.inode import Change, Inode
 from sim.world.disk.promises import Promises
 from sim.world.disk.volume import Volume
 
+_RESTORED_NUMBERS = 1 << 30
+"""Restored files have inode numbers from here on. New files count from 1."""
+_SINGLE_WRECKS_MAX = 8
+
 
 class SavedFile(NamedTuple):
-    """A file of any kind. Zeros follow `data` up to `size`. Hard links have the same `number`."""
+    """A file of any kind. Zeros follow `content` up to `size`. Hard links have the same `number`."""
 
     number: int
     mode: int
     mtime: int
     target: str
-    data: bytes
+    content: Content
     size: int
-    digest: bytes
 
-    def with_content(self, data: bytes | bytearray, size: int) -> "SavedFile":
-        if data == self.data and size == self.size:
-            return self
-        digest = hashlib.sha1(data.rstrip(b"\0"), usedforsecurity=False).digest()
-        return self._replace(data=bytes(data), size=size, digest=digest)
+    @property
+    def data(self) -> bytes:
+        return bytes(self.content)
+
+    @property
+    def digest(self) -> bytes:
+        return self.content.digest(0, self.size)
 
 
 SavedDisk = dict[str, SavedFile]
 """By the name on the disk, which for a directory ends in a slash."""
 
-_EMPTY = SavedFile(0, 0, 0, "", b"", 0, hashlib.sha1(usedforsecurity=False).digest())
-
 
 def digest_of(disk: SavedDisk) -> bytes:
-    """Disks are equal if they differ only in their times."""
+    """Disks that differ only in their times have the same digest."""
     links: dict[int, int] = {}
     described = [
         (name, links.setdefault(file.number, len(links)), file.mode, file.target, file.size, file.digest)
         for name, file in sorted(disk.items())
     ]
     return hashlib.sha1(repr(described).encode(), usedforsecurity=False).digest()
+
+
+def stored_bytes(disk: SavedDisk) -> int:
+    """Return the size of all files, without the holes at their ends."""
+    return sum(len(file.content) for file in disk.values())
 
 
 class Snapshot(NamedTuple):
@@ -57,7 +67,7 @@ class Snapshot(NamedTuple):
     files: dict[Inode, SavedFile]
     pending: list[Change | EntryChange]
     only_cached: dict[Inode, SavedFile]
-    """The page cache of the files of which a failed sync has dropped changes."""
+    """The page cache of each file of which a failed sync has dropped changes."""
 
     def after_crash(self, pieces: Sequence[Piece], kept: Sequence[bool], promises: Promises) -> SavedDisk:
         names = dict(self.names)
@@ -66,14 +76,15 @@ class Snapshot(NamedTuple):
         def copy_of(inode: Inode) -> Inode:
             if inode not in copies:
                 copies[inode] = Inode(inode.number)
-                copies[inode].durable = bytearray(self.files[inode].data)
+                copies[inode].durable = as_bytearray(self.files[inode].content.copy())
                 copies[inode].durable_extended_to = self.files[inode].size
             return copies[inode]
 
         crash_states.persist(pieces, kept, promises, names, copy_of)
         crash_states.drop_orphans(self.pending, names)
         changed = {
-            inode: self.files[inode].with_content(one.durable, one.durable_size) for inode, one in copies.items()
+            inode: self.files[inode]._replace(content=content_of(copy.durable), size=copy.durable_size)
+            for inode, copy in copies.items()
         }
         return {name: changed.get(inode) or self.files[inode] for name, inode in names.items()}
 
@@ -84,32 +95,71 @@ class Snapshot(NamedTuple):
 
 
 def take_snapshot(volume: Volume, attributes: Mapping[int, Attributes], previous: Snapshot | None) -> Snapshot:
-    """Content that has not changed is shared with the previous snapshot."""
+    """Files that have not changed are shared with the previous snapshot."""
     files, only_cached = {}, {}
     pending: list[Change | EntryChange] = [*volume.directory.pending]
     for inode in volume.inodes():
         own = attributes[inode.number]
-        before = _EMPTY if previous is None else previous.files.get(inode, _EMPTY)
-        described = before._replace(number=inode.number, mode=own.mode, mtime=own.mtime, target=own.target)
-        files[inode] = described.with_content(inode.durable, inode.durable_size)
+        durable = content_of(inode.durable).frozen()
+        file = SavedFile(inode.number, own.mode, own.mtime, own.target, durable, inode.durable_size)
+        files[inode] = previous.files[inode] if previous and previous.files.get(inode) == file else file
         if inode.unwritten_pages:
-            only_cached[inode] = described.with_content(inode.cached, inode.size)
+            only_cached[inode] = file._replace(content=content_of(inode.cached).frozen(), size=inode.size)
         pending += inode.pending
-    return Snapshot(dict(volume.directory.durable), files, sorted(pending, key=lambda one: one.serial), only_cached)
+    pending.sort(key=lambda change: change.serial)
+    return Snapshot(dict(volume.directory.durable), files, pending, only_cached)
 
 
-def lay(disk: SavedDisk, volume: Volume, attributes: dict[int, Attributes]) -> None:
-    """Put the files on an empty volume, durably."""
-    inodes: dict[int, Inode] = {}
+def restore(disk: SavedDisk, volume: Volume, attributes: dict[int, Attributes]) -> None:
+    """Replace all files of a volume that no program has changed.
+
+    A name that the volume has already keeps its inode, which may be open. An inode number depends on the file's name,
+    and not on which other files there are.
+    """
+    previous = dict(volume.files)
+    volume.wipe()
+    inodes: dict[int, Inode] = {}  # by the saved number
+    taken: set[int] = set()
     for name, file in sorted(disk.items()):
-        inode = inodes.get(file.number)
-        if inode is None:
-            inode = inodes[file.number] = volume.create_inode()
-            inode.cached = bytearray(file.data)
-            inode.durable = bytearray(file.data)
-            inode.extended_to = inode.durable_extended_to = file.size
-            attributes[inode.number] = Attributes(file.mode, file.mtime, file.mtime, file.mtime, file.target)
-        volume.directory.cached[name] = volume.directory.durable[name] = inode
+        if file.number not in inodes:
+            number = _RESTORED_NUMBERS + zlib.crc32(os.fsencode(name)) % _RESTORED_NUMBERS
+            while number in taken:
+                number += 1
+            taken.add(number)
+            inode = previous[name] if name in previous and previous[name].number == number else volume.new_inode(number)
+            assert isinstance(inode, LoggedInode)
+            inode.restore(file.content, file.size)
+            inodes[file.number] = inode
+            own = attributes.setdefault(number, Attributes(file.mode))
+            own.mode, own.target = file.mode, file.target
+            own.atime = own.mtime = own.ctime = file.mtime
+        volume.directory.cached[name] = volume.directory.durable[name] = inodes[file.number]
+
+
+def wrecked(disk: SavedDisk, earlier: SavedDisk) -> Iterator[SavedDisk]:
+    """Yield deliberately damaged versions of a disk. A useful check rejects at least one of them.
+
+    `earlier` is the disk before the workload, whose files the workload may have removed.
+    """
+    regular = {name: file for name, file in sorted(disk.items()) if stat.S_ISREG(file.mode)}
+    yield {}
+    yield disk | {name: file._replace(content=Content(), size=0) for name, file in regular.items()}
+    yield disk | {name: _with_garbage(file) for name, file in regular.items()}
+    for name, file in [*regular.items()][:_SINGLE_WRECKS_MAX]:
+        yield {other: disk[other] for other in disk if other != name}
+        yield disk | {name: file._replace(content=file.content[: file.size // 2], size=file.size // 2)}
+        yield disk | {name: _with_garbage(file)}
+    top_names = sorted({name.partition("/")[0] for name in (*earlier, *disk)})
+    yield {
+        name: _with_garbage(SavedFile(number, stat.S_IFREG | 0o644, 0, "", Content(), 0))
+        for number, name in enumerate(top_names)
+    }
+
+
+def _with_garbage(file: SavedFile) -> SavedFile:
+    content = Content()
+    crash_states.write_garbage(as_bytearray(content), 0, max(len(file.content), 1))
+    return file._replace(content=content, size=max(file.size, 1))
 
 
 def write_folder(disk: SavedDisk, folder: Path) -> None:
@@ -125,7 +175,10 @@ def write_folder(disk: SavedDisk, folder: Path) -> None:
         elif file.number in written:
             path.hardlink_to(written[file.number])
         elif stat.S_ISREG(file.mode):
-            path.write_bytes(file.data)
-            os.truncate(path, file.size)
+            with path.open("wb") as stream:
+                for offset, data in file.content.blocks():
+                    stream.seek(offset)
+                    stream.write(data)
+                stream.truncate(file.size)
             path.chmod(file.mode & 0o777 | stat.S_IRUSR)
             written[file.number] = path

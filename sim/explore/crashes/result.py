@@ -1,7 +1,7 @@
 """What a crash test has found, and how much it has covered."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, Literal, TypeVar
 
 from sim.explore.crashes.commands import CrashTest
 from sim.output import status
@@ -14,7 +14,10 @@ FindingT = TypeVar("FindingT")
 
 @dataclass
 class Call:
-    """A call of a command, counted from 1. `source` is its place in the code, the innermost frame first."""
+    """A file call or a print. The workload and the recovery (`role` "check") each count their calls from 1.
+
+    `source` is the call's place in the code, the innermost frame first.
+    """
 
     number: int
     role: str
@@ -24,9 +27,17 @@ class Call:
     source: list[str] = field(default_factory=list)
 
 
+@dataclass(frozen=True)
+class Loss:
+    """What a failing disk has lost. The check decides that, when it is given fewer of the workload's lines."""
+
+    extent: Literal["last-commit", "older-data", "whole-store"]
+    text: str
+
+
 @dataclass
 class Finding:
-    """One mistake, and the simplest disk that shows it. `states` counts the different disks that fail by it.
+    """One bug, and the simplest disk that shows it. `states` counts the different disks that failed because of it.
 
     `needs` is `kill` if no power cut is needed, or else the strictest file system that allows the failure.
     """
@@ -40,11 +51,26 @@ class Finding:
     disk: "SavedDisk"
     printed: bytes
     states: int = 0
+    loss: Loss | None = None
+    crashes: list[str] = field(default_factory=list)
+    """Describes each fault that led to the disk, in order."""
+    history: list[Call] = field(default_factory=list)
+    """The workload's calls up to its crash, and then those of the recovery up to the second crash."""
+    check_output: list[str] = field(default_factory=list)
+    also: list[str] = field(default_factory=list)
+    """The sentences of further failures that have the same cause."""
+    thread_order: int = 1
+    host_files: list[str] = field(default_factory=list, repr=False)
+    """The programs, libraries and modules that the workload has used."""
+
+    @property
+    def recovery_calls(self) -> list[Call]:
+        return [call for call in self.history if call.role == "check"]
 
 
 @dataclass
 class CrashPoint:
-    """The crashes behind one call of the workload. `findings` are numbered from 1."""
+    """The crashes after one call of the workload. `findings` are numbered from 1."""
 
     call: Call
     states: int = 0
@@ -59,7 +85,11 @@ class CrashPoint:
 
 @dataclass
 class Coverage:
-    """`states` were tried, and `checked` of them were different. The last two count calls that were made to fail."""
+    """`states` were tried, which took `checked` runs of the check. `skipped` more have the cause of a known finding.
+
+    `failed_syncs`, `full_disks` and `short_writes` count the workload's runs with such an error. `cut_writes` counts
+    the states in which a kill ends a write early. `thread_orders` is 0 unless several threads write.
+    """
 
     states: int = 0
     checked: int = 0
@@ -67,17 +97,21 @@ class Coverage:
     recoveries_crashed: int = 0
     failed_syncs: int = 0
     full_disks: int = 0
+    short_writes: int = 0
+    cut_writes: int = 0
+    skipped: int = 0
+    thread_orders: int = 0
+    different_orders: int = 0
 
 
-@dataclass(repr=False, kw_only=True)
-class Findings(Generic[FindingT]):
-    """What the results of a command and of a scenario share."""
+class Conclusion(Generic[FindingT]):
+    """Derives the verdict of `sim crash`, for a command and for a scenario."""
 
-    findings: list[FindingT] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
-    undecided: list[str] = field(default_factory=list)
-    """Why the absence of findings is no pass."""
-    interrupted: bool = False
+    findings: list[FindingT]
+    notes: list[str]
+    undecided: list[str]
+    """Why the result is unknown if there are no findings."""
+    interrupted: bool
 
     @property
     def new_findings(self) -> list[FindingT]:
@@ -98,13 +132,27 @@ class Findings(Generic[FindingT]):
         return status.INTERRUPTED if self.interrupted else statuses[self.verdict]
 
 
+@dataclass(repr=False, kw_only=True)
+class Findings(Conclusion[FindingT]):
+    """The fields of a `Conclusion`, as keyword arguments."""
+
+    findings: list[FindingT] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    undecided: list[str] = field(default_factory=list)
+    interrupted: bool = False
+
+
 @dataclass(repr=False)
-class CrashResult(Findings[Finding]):
-    """The result of `crash_test`. Its `repr` lists the findings."""
+class CrashResult(Conclusion[Finding]):
+    """The result of `crash_test`. Its `repr` lists the findings. The order of its fields is public."""
 
     test: CrashTest
     points: list[CrashPoint] = field(default_factory=list)
+    findings: list[Finding] = field(default_factory=list)
     coverage: Coverage = field(default_factory=Coverage)
+    notes: list[str] = field(default_factory=list)
+    undecided: list[str] = field(default_factory=list)
+    interrupted: bool = False
 
     def __repr__(self) -> str:
         lines = [f"{finding.sentence} (needs {finding.needs}; {finding.check})" for finding in self.findings]

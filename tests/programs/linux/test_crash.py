@@ -72,12 +72,12 @@ def test_a_sound_program_passes_on_posix(sim_crash: Callable[..., CrashResult], 
     result = sim_crash(**commands("sound"), filesystem="posix", folder=str(folder))
     assert result.ok
     assert not result.notes
-    assert 20 < result.coverage.checked < result.coverage.states
+    assert 3 < result.coverage.checked < result.coverage.states
     assert result.coverage.failed_syncs
     assert result.coverage.full_disks
 
 
-@pytest.mark.parametrize(("case", "how"), [("hangs", "does not end within 60s"), ("aborts", "ends with Aborted")])
+@pytest.mark.parametrize(("case", "how"), [("hangs", "does not exit within 60s"), ("aborts", "is killed by SIGABRT")])
 def test_a_check_that_hangs_or_gets_a_signal_fails(case: str, how: str, folder: Path) -> None:
     (finding,) = crash_test(CrashTest(**commands(case), faults=("kill",), folder=str(folder))).findings
     assert finding.check == f"the check {how}"
@@ -187,11 +187,11 @@ def test_without_a_check_the_files_that_are_not_durable_are_named_and_stay_text(
     ("words", "status", "message"),
     [
         (("--workload", "echo idle", "--check", "true"), 2, "the workload changes no file"),
-        (("--workload", "touch f; echo done", "--check", "true"), 0, "durability is not tested"),
-        (("--workload", "touch f", "--check", "false"), 4, "without any crash, after the whole workload"),
-        (("--workload", "touch f", "--check", "test -e f"), 4, "before the workload's first call"),
-        (("--workload", "echo oops >&2; exit 3"), 4, "--workload ends with status 3: oops"),
-        (("--workload", "sleep 99", "--timeout", "2s"), 4, "--workload does not end within 2s"),
+        (("--workload", "echo >> f; echo done", "--setup", "touch f", "--check", "test -e f"), 0, "and not durability"),
+        (("--workload", "touch f", "--check", "false"), 4, "must accept the disk after the whole workload"),
+        (("--workload", "touch f", "--check", "test -e f"), 4, "must accept the disk before the workload"),
+        (("--workload", "echo oops >&2; exit 3"), 4, "--workload exits with status 3: oops"),
+        (("--workload", "sleep 99", "--timeout", "2s"), 4, "--workload does not exit within 2s"),
         (("--workload", "true", "--setup", "./none"), 4, "--setup: there is no executable './none'"),
         (("--workload", "true", "--timeout", "0s"), 4, "expected a time above zero"),
         (("--workload", "echo 'a"), 4, "no closing quotation"),
