@@ -46,9 +46,7 @@ def _show_needed(out: Console, result: Shrunk) -> None:
         if result.is_minimal and remaining
         else ""
     )
-    count_text = (
-        f"{remaining} fault{'s' if remaining > 1 else ''}" if remaining else describe_no_fault(result.network_description)
-    )
+    count_text = format_count(remaining, "fault") if remaining else describe_no_fault(result.network_description)
     if result.is_minimal:
         noun = "other" if remaining else "fault"
         others = (

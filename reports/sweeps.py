@@ -100,7 +100,8 @@ def _summary_lines(sweep: Sweep, summary: SweepSummary, verbose: bool) -> list[s
     for group in summary.unknown_runs:
         seeds = sorted({row.seed for row in group}) if verbose else [group[0].seed]
         lines.append(
-            f"undecided   {len(group):,}: {group[0].detail} (seed{'s' if len(seeds) > 1 else ''} {_format_seeds(seeds)})"
+            f"undecided   {len(group):,}: {group[0].detail} "
+            f"(seed{'s' if len(seeds) > 1 else ''} {_format_seeds(seeds)})"
         )
     lines += [f"known       {line}" for line in summary.known.lines(summary.runs_with_verdict)]
     shown = summary.note_groups[: None if verbose else _NOTES_MAX]

@@ -78,7 +78,7 @@ def _parser() -> argparse.ArgumentParser:
         lines += ["", f"{task}:", *(f"  {verb:<12} {about}" for verb, about in verbs.items())]
     parser = _Parser(
         prog="sim",
-        usage="sim VERB [--help] ...",
+        usage="sim COMMAND [--help] ...",
         formatter_class=argparse.RawDescriptionHelpFormatter,
         description="\n".join(lines),
         epilog="exit status: 0 pass, 1 violation, 2 unknown, 3 crashed, 4 usage or bad file,\n"

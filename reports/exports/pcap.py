@@ -64,7 +64,7 @@ def _tcp(segments: list[Segment]) -> Iterator[tuple[TraceRecord, int, bytes]]:
         acked = (
             one.stream + offsets.get((one.stream, (one.record.target, one.port), one.acked), 0) if flags & 0x10 else 0
         )
-        options = bytes((1, 3, 3, _WINDOW_SHIFT)) * is_syn
+        options = bytes((1, 3, 3, _WINDOW_SHIFT)) if is_syn else b""
         window = min(max(one.window, 0) >> (0 if is_syn else _WINDOW_SHIFT), 0xFFFF)
         for at in range(0, len(one.data) or 1, _PAYLOAD_BYTES_MAX):
             header = struct.pack(

@@ -42,7 +42,7 @@ from sim.scenario.loader import LoadedScenario
 from sim.scenario.yaml_text import Data
 from sim.scenario.yaml_writer import one_line_yaml
 from sim.world import trace as codes
-from sim.world.units import MS, format_ns
+from sim.world.units import MS, format_count, format_ns
 
 PAYLOAD_TEXT_BYTES_MAX = 190_000
 """The size limit for the formatted fields of all messages and events together."""
@@ -280,7 +280,7 @@ def _headline_numbers(run: Run) -> list[LabelledValue]:
     total = counts.ok + counts.fail + counts.unknown
     faults = f"{len(run.skipped)} skipped" if run.skipped else ""
     return [
-        LabelledValue("servers", f"{len(run.servers)}", f"{len(run.clients)} client{'s' if len(run.clients) != 1 else ''}"),
+        LabelledValue("servers", f"{len(run.servers)}", format_count(len(run.clients), "client")),
         LabelledValue("virtual time", format_ns(run.virtual_ns)),
         LabelledValue("messages", f"{counts.sent:,}", lost),
         LabelledValue("operations", f"{total:,}", ", ".join(outcomes) if total else "none called"),

@@ -13,7 +13,7 @@ from sim.faults import FAULTS
 from sim.output.files import write_atomically
 from sim.scenario.folders import engine_seen_from
 from sim.scenario.yaml_writer import visible, write_scenario
-from sim.world.units import format_ns
+from sim.world.units import format_count, format_ns
 
 _COMMENT_WIDTH = 112
 
@@ -85,7 +85,7 @@ def _schema_line(folder: Path | None) -> list[str]:
 def header_lines(shrunk: Shrunk) -> list[str]:
     """Describe how the failure was found and shrunk. Then list its faults and its violation."""
     before, after = shrunk.size_before, shrunk.size_after
-    faults, nodes = (f"{n} {noun}{'s' if n != 1 else ''}" for n, noun in ((before.faults, "fault"), (before.nodes, "node")))
+    faults, nodes = format_count(before.faults, "fault"), format_count(before.nodes, "node")
     size = f"{faults}, {nodes}, {format_ns(before.duration_ns)}"
     end = "" if shrunk.is_minimal else "; it may shrink further"
     origin = f"Found by: {shrunk.found_by}; shrunk from {size} in {shrunk.runs} runs{end}."

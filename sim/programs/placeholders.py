@@ -41,4 +41,5 @@ def _literal(match: re.Match[str]) -> str:
 
 def escaped(text: str, *, has_addresses: bool) -> str:
     """Return what expands to `text`. Only a `command` and its client have placeholders for addresses."""
-    return re.sub(rf"(?<!\$){{(!*(?:{_NAMES}{f'|{_ADDRESS}' * has_addresses}))}}", r"{!\1}", text)
+    names = f"{_NAMES}|{_ADDRESS}" if has_addresses else _NAMES
+    return re.sub(rf"(?<!\$){{(!*(?:{names}))}}", r"{!\1}", text)

@@ -43,7 +43,7 @@ class Kind(NamedTuple):
     def pattern(self) -> str:
         """Return a regular expression that a text of this kind matches."""
         names = (*self.units, *(alias for alias, unit in _UNIT_ALIASES.items() if unit in self.units))
-        return rf"^ *({_NUMBER} *({'|'.join(map(re.escape, names))}) *){'+' * ('s' in self.units)}$"
+        return rf"^ *({_NUMBER} *({'|'.join(map(re.escape, names))}) *){'+' if 's' in self.units else ''}$"
 
     def parse(self, value: object) -> int:
         """Return `value` in the base unit. Raise ValueError with a suggestion if it is invalid."""

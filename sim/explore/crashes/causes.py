@@ -51,7 +51,7 @@ def signature(point: Point) -> Signature:
 def describe(point: Point) -> str:
     if point.name == "print":
         line = point.text.rpartition("\n")[2]
-        return f'print("{line[:_TEXT_MAX]}{"..." * (len(line) > _TEXT_MAX)}")'
+        return f'print("{line[:_TEXT_MAX]}{"..." if len(line) > _TEXT_MAX else ""}")'
     if point.name in ("start", "exit"):
         return point.name
     return f"{point.name}({', '.join(filter(None, (point.file, point.target)))})"

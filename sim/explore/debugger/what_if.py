@@ -31,7 +31,7 @@ _BY_HAND = "by-hand-"
 
 @dataclass(frozen=True)
 class Branch:
-    """A scenario with its faults listed explicitly. `origin` still has the nemesis, which draws the faults of new futures."""
+    """A scenario with explicit faults. `origin` still has the nemesis, which draws the faults of new futures."""
 
     origin: SeededScenario
     case: SeededScenario

@@ -107,7 +107,7 @@ class SweepSummary:
     exposure: tuple[SystemExposure, ...] = ()
     """For real programs, the faults that hit work in progress on each system."""
     exercised: int = 0
-    """The runs with a verdict. If real programs got faults, only those runs count in which a fault hit work in progress."""
+    """The runs with a verdict. If real programs got faults, a run counts only if one hit work in progress."""
     untested: int = 0
     """The runs that are unknown only because no fault met any work. They do not keep a sweep from passing."""
 

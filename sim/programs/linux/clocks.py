@@ -111,7 +111,9 @@ class NodeClock:
         page[_MONOTONIC] = monotonic_offset
         if step := realtime_offset - page[_REALTIME]:
             page[_REALTIME] = realtime_offset
-            self._alarms = sorted((due - step * alarm.realtime, serial, alarm) for due, serial, alarm in self._alarms)
+            self._alarms = sorted(
+                (due - step if alarm.realtime else due, serial, alarm) for due, serial, alarm in self._alarms
+            )
             for callback in self.on_step.values():
                 callback()
 

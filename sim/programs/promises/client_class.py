@@ -112,7 +112,7 @@ def _classes_in(path: Path, module: str, name: str, depth: int) -> Iterator[ast.
                 if (alias.asname or alias.name) == name.rpartition(".")[0]:
                     is_found = True
                     yield from _classes(alias.name, name.rpartition(".")[2], depth - 1)
-        elif isinstance(node, ast.ImportFrom) and node.level <= len(package.split(".")) * bool(package):
+        elif isinstance(node, ast.ImportFrom) and node.level <= (len(package.split(".")) if package else 0):
             for alias in node.names:
                 if (alias.asname or alias.name) == first:
                     is_found = True

@@ -162,7 +162,7 @@ class Playbook(ABC):
 
     def _span(self, after: int, lasts: int) -> list[Range]:
         at, end = (self.now + after) // MS * MS, min(self.now + after + lasts, self.end) // MS * MS
-        return [Range(at, end)] * (at < end)
+        return [Range(at, end)] if at < end else []
 
     def scoped(self, system: str, selector: str) -> str:
         return selector if len(self.scenario.systems) == 1 else f"{system}/{selector}"

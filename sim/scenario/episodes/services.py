@@ -194,7 +194,9 @@ class Mixed(Playbook):
     def _restart(self, system: str) -> int:
         has_files = system in self._backends or len(self.servers) == 1
         steps = ("file",) if has_files and self.random.chance(self.nemesis.at_calls) else ("send", "receive")
-        return self.crash("random:1", self._ms(2, 200), aim=self._aim(self._all(system), *steps)) * self._ms(600, 1200)
+        is_planned = self.crash("random:1", self._ms(2, 200), aim=self._aim(self._all(system), *steps))
+        pause_ns = self._ms(600, 1200)  # it is drawn in any case, which keeps the later draws of old seeds
+        return pause_ns if is_planned else 0
 
     def _relapse(self, system: str) -> int:
         """A server crashes again while it recovers, perhaps from data that it had never synced."""
@@ -224,17 +226,19 @@ class Mixed(Playbook):
 
     def _deploy(self, system: str) -> int:
         aim, grace = self._aim(self._all(system), "receive", "receive", "send"), self._ms(1000, 10_000)
-        return self.add("deploy", {}, self._grace(system, grace), aim=aim) * self._time_to_restart()
+        is_planned, pause_ns = self.add("deploy", {}, self._grace(system, grace), aim=aim), self._time_to_restart()
+        return pause_ns if is_planned else 0
 
     def _kill(self, system: str) -> int:
         aim = self._aim(self._all(system), "send", "receive", "output")
-        return self.add("kill", {"latest": True}, self._ms(2, 200), aim=aim) * self._time_to_restart()
+        is_planned, pause_ns = self.add("kill", {"latest": True}, self._ms(2, 200), aim=aim), self._time_to_restart()
+        return pause_ns if is_planned else 0
 
     def _kill_children(self, pools: list[str], after: int = 0) -> int:
         """Members of a pool die, busy or not, and perhaps with a lock. That is cheap, since nothing restarts."""
         options: YamlOptions = {"nodes": [self.random.choice(self.servers[name]) for name in pools], "spare_main": True}
         kills = [self.add("kill", options, 1 * MS, after=after + n * self._ms(100, 1200)) for n in range(2)]
-        return (200 if any(kills) else 0) * MS
+        return 200 * MS if any(kills) else 0
 
     def _time_to_restart(self) -> int:
         return 500 * MS + self.scenario.machines.restart // len(self._applications)
@@ -243,14 +247,14 @@ class Mixed(Playbook):
         """Some resets lose a request instead, such as the acknowledgement of a job."""
         aims = [self._aim(nodes, "receive", "receive", "send") for _ in range(4)]
         resets = [self.add("connection", {}, 1 * MS, after=n * 200 * MS, aim=aim) for n, aim in enumerate(aims)]
-        return (700 if any(resets) else 0) * MS
+        return 700 * MS if any(resets) else 0
 
     def _silence(self) -> int:
         """A caller without a timeout hangs for long, and further faults would find it idle. So this comes late."""
         if self.end - self.now > (self.end - self.nemesis.start) // 2:
             return 0
         aim = self._aim(self.random.choice(self._busy_callers), "receive", outlast=True)
-        return (300 if self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) else 0) * MS
+        return 300 * MS if self.add("connection", {"mode": "silence"}, 8 * SECOND, aim=aim) else 0
 
     def _no_name(self) -> int:
         """A program must connect again while its lookups fail."""
@@ -266,21 +270,21 @@ class Mixed(Playbook):
     def _stall(self, nodes: str) -> int:
         """A program stops between two steps, while its locks and leases run out."""
         lasts = self.random.between(2000, 5000) * MS
-        return (lasts if self.add("pause", {}, lasts, aim=self._aim(nodes, "receive")) else 0) // 4
+        return lasts // 4 if self.add("pause", {}, lasts, aim=self._aim(nodes, "receive")) else 0
 
     def _slow(self, system: str) -> int:
         """A dependency gets its requests, and answers too late."""
         lasts, aim = self._ms(1500, 6000), self._aim(self._all(system), "receive", outlast=True)
         late = {"from": "random:1", "both": False, "latency": f"{self._ms(100, 3200)}ns"}
         verb, options = self.random.choice((("pause", {}), ("link", late)))
-        return (lasts if self.add(verb, options, lasts, aim=aim) else 0) // 2
+        return lasts // 2 if self.add(verb, options, lasts, aim=aim) else 0
 
     def _outage(self, system: str) -> int:
         lasts, aim = self._ms(1000, 8000), self._aim(self._all(system), "receive", "send", outlast=True)
         if self.random.below(3) == 0:  # a planned restart
             grace = self._grace(system, 10 * SECOND)
             return 1 * SECOND + self.scenario.machines.restart if self.add("deploy", {}, grace, aim=aim) else 0
-        return (lasts if self.crash("random:1", lasts, aim=aim, cuts=0) else 0) * 2 // 3
+        return lasts * 2 // 3 if self.crash("random:1", lasts, aim=aim, cuts=0) else 0
 
     def _unreachable(self, system: str) -> int:
         """An external system gets its requests and answers too late, or cannot be reached at all."""
@@ -290,7 +294,7 @@ class Mixed(Playbook):
         verb, options = self.random.choice(
             (("partition", {"groups": [nodes, ["others", *self.clients]]}), ("link", late))
         )
-        return (lasts if self.add(verb, options, lasts, aim=aim) else 0) // 2
+        return lasts // 2 if self.add(verb, options, lasts, aim=aim) else 0
 
     def _failover(self, system: str) -> int:
         """A server, mostly the leader, is cut off with some clients. It may then die with what only it has."""
@@ -310,11 +314,11 @@ class Mixed(Playbook):
 
     def _disk(self, error: YamlOptions) -> int:
         nodes = self.scoped(self.random.choice(self._backends or self._services), "random:1")
-        return (400 if self.add("disk", {"nodes": nodes, **error}, self._ms(300, 1200)) else 0) * MS
+        return 400 * MS if self.add("disk", {"nodes": nodes, **error}, self._ms(300, 1200)) else 0
 
     def _clock_jump(self) -> int:
         jump = f"{self.random.choice(('', '-'))}{self._ms(100, 100_000)}ns"
-        return (100 if self.add("clock", {"nodes": "random:1", "jump": jump}, self._ms(500, 4000)) else 0) * MS
+        return 100 * MS if self.add("clock", {"nodes": "random:1", "jump": jump}, self._ms(500, 4000)) else 0
 
 
 class Dense(Mixed):

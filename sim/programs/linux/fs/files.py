@@ -61,7 +61,7 @@ class StoredFile(File):
 
     @property
     def path(self) -> str:  # type: ignore[override]
-        return self.entry.path + " (deleted)" * self.is_deleted
+        return f"{self.entry.path} (deleted)" if self.is_deleted else self.entry.path
 
     def report(self, event: int) -> None:
         if not self.flags & os.O_PATH:
