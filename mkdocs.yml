@@ -114,6 +114,8 @@ nav:
       - Job queues: docs/findings/queues.md
       - Servers: docs/findings/servers.md
   - Project:
+      - docs/comparison.md
       - Measurements: benchmarks/README.md
       - DESIGN.md
       - CONTRIBUTING.md
+      - SECURITY.md

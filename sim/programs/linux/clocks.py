@@ -130,7 +130,7 @@ class NodeClock:
     ) -> Alarm:
         alarm = Alarm(callback, realtime)
         self._serial += 1
-        due = deadline - realtime * self.page[_REALTIME]
+        due = deadline - self.page[_REALTIME] if realtime else deadline
         if may_be_timeout:
             note_wait(self.timeouts, due - self.page[_NOW])
         heapq.heappush(self._alarms, (due, self._serial, alarm))
