@@ -1,6 +1,6 @@
 """Results as pandas frames with documented columns and dtypes. Every call returns a new frame.
 
-For one run: operations, faults, output, events, messages, samples (the last three need the trace, saved or rerun)
+For one run: operations, faults, output, requests, events, messages, samples (the last three need the trace)
 For one run, from a rerun: state
 For a sweep: rows
 For several runs: recoveries
@@ -14,8 +14,9 @@ from reports.frames.messages import messages
 from reports.frames.operations import operations
 from reports.frames.output import output
 from reports.frames.recoveries import recoveries
+from reports.frames.requests import requests
 from reports.frames.rows import rows
 from reports.frames.samples import samples
 from reports.frames.state import state
 
-__all__ = ["events", "faults", "messages", "operations", "output", "recoveries", "rows", "samples", "state"]
+__all__ = ["events", "faults", "messages", "operations", "output", "recoveries", "requests", "rows", "samples", "state"]

@@ -13,6 +13,7 @@ from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import Verdict
 from sim.world.message import Emitted, Event
 from sim.world.operations import OperationRow
+from sim.world.received import ReceivedRequest
 
 F = TypeVar("F", bound=Callable[..., None])
 
@@ -43,6 +44,8 @@ class RunRecord:
     """The event types that were emitted; None if this was not recorded."""
     printed: Sequence[tuple[int, str, str]] = ()
     """The output of real programs on all nodes: (time, node, line)."""
+    requests: Sequence[ReceivedRequest] = ()
+    """The HTTP requests that all external systems have received."""
 
     @cached_property
     def disturbances(self) -> Disturbances:

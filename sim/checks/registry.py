@@ -29,6 +29,8 @@ BUILT_IN = {
     "sometimes": ".temporal:Sometimes",
     "always": ".temporal:Always",
     "never-prints": ".output:NeverPrints",
+    "effects-once": ".requests:EffectsOnce",
+    "token-budget": ".requests:TokenBudget",
     "eventually": ".progress:Progress",
 }
 """Where each class is defined. A run imports only the checks that it uses."""

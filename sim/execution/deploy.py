@@ -9,6 +9,7 @@ from sim.faults.selectors import Roster, resolve
 from sim.model import Model, System, find_model
 from sim.scenario.deployment import driver_name, recorded_workload, scripts, server_names, servers_for_faults
 from sim.scenario.folders import folders_near, local_or_bundled
+from sim.scenario.roles import decrypts_https, roles_of
 from sim.scenario.schema import NetworkEntry, Scenario
 from sim.world.actor import Actor
 from sim.world.disk.profiles import PROFILES
@@ -17,7 +18,7 @@ from sim.world.link_rule import LinkRule
 from sim.world.streams import Stream
 from sim.world.topology import Topology
 from sim.world.units import SECOND
-from sim.world.world import ProgramSetting, Setting, World
+from sim.world.world import Cost, ProgramSetting, Setting, World
 
 
 @dataclass(frozen=True)
@@ -178,6 +179,13 @@ def _world_setting(scenario: Scenario, keep_trace: bool | range, is_reseedable: 
             https={name: one.https for name, one in scenario.systems.items() if one.https},
             shuffles_lookups=scenario.lookups == "shuffled",
             has_tests=scenario.tests is not None,
+            decrypts_https=decrypts_https(scenario),
+            external_systems=tuple(name for name, role in roles_of(scenario).items() if role == "external"),
+            costs={
+                name: Cost(cost.start, cost.request, cost.chunk, cost.path)
+                for name, entry in scenario.systems.items()
+                if (cost := entry.cost) is not None
+            },
         ),
     )
 

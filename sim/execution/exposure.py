@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.execution.result import Exposure
+from sim.faults.http import Http
 from sim.faults.kinds import kinds_of
 from sim.faults.stall import Stall
 from sim.scenario.fault_injector import Fired
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from sim.programs.work import WorkWatch
 
 CLIENTS = "clients"
-_RESTARTS = ("crash", "deploy", "kill", "rollback")
+_RESTARTS = ("crash", "deploy", "kill", "oom", "rollback")
 
 
 class FaultExposure:
@@ -42,6 +43,8 @@ class FaultExposure:
 
     def _nodes_met(self, fault: Fired, span: FaultSpan) -> set[str]:
         """A `stall` has not tested a node on which no thread stalled, such as one with a single thread."""
+        if isinstance(fault.fault, Http):
+            return {name for name in fault.targets if fault.action_counts.get(name)}
         met = self._work.nodes_met(span, self._world.now)
         if not isinstance(fault.fault, Stall):
             return met
@@ -87,6 +90,8 @@ class FaultExposure:
                 yield "no fault met any work, because no thread of the tests stalled; try other seeds"
         elif not self._work.has_stimuli and self._scenario.tests is not None:
             yield "no fault met any work, because the tests exchanged no data with any system"
+        elif all(isinstance(fault.fault, Http) and not met for fault, _, met in self._faults):
+            yield "no `http` fault acted on any request; check its `path`, and that it lasts until a request comes"
         elif self._all_precede(history):
             advice = "let them come later, or raise the workload's `rate`"
             if self._scenario.count_from == "boot":

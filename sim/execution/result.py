@@ -10,6 +10,7 @@ from sim.checks.verdict import Verdict
 from sim.output.card import STATUS_LABELS, html_table
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.schema import SystemEntry
+from sim.world.received import ReceivedRequest
 from sim.world.script import Step
 from sim.world.units import SECOND
 
@@ -135,6 +136,8 @@ class Run:
     """Whether the verdict is unknown only because no random fault met any work."""
     verify_start_ns: int | None = field(default=None, repr=False, compare=False)
     """When `verify` or the closing test commands began."""
+    requests: tuple[ReceivedRequest, ...] = field(default=(), repr=False, compare=False)
+    """The HTTP requests that external systems have received, in order."""
 
     def __repr__(self) -> str:
         return f"<Run {self.scenario} seed {self.seed}: {self.verdict}, fingerprint {self.fingerprint[:16]}>"

@@ -409,6 +409,7 @@ class Running:
             exposure=() if exposure is None else exposure.by_system(),
             is_untested=is_untested,
             verify_start_ns=self._verify_start_ns,
+            requests=tuple(world.received),
             origin_ns=world.origin if self._has_begun else 0,
             warnings=(
                 *((kind, note) for kind, note in warnings if kind != "binaries"),
@@ -483,6 +484,7 @@ class Running:
             given_up={row.op: row.given_up_ns for row in self.world.operations.rows if row.given_up_ns is not None},
             kinds=self.world.kinds_emitted,
             printed=self.world.printed,
+            requests=self.world.received,
         )
 
     def _fault_spans(self) -> tuple[FaultSpan, ...]:

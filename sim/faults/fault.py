@@ -126,6 +126,9 @@ class Fault(pydantic.BaseModel):
     needs_programs: ClassVar[bool] = False
     """Whether only real programs can have it. Such a fault yields its verb to a user's own, which may be older."""
 
+    is_speculative: ClassVar[bool] = False
+    """Whether `auto` plans it without knowing if any node can have it. If none can, it is not listed as skipped."""
+
     @classmethod
     def __pydantic_init_subclass__(cls, **kwargs: object) -> None:
         """Register a subclass by its verb."""

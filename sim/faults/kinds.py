@@ -34,7 +34,7 @@ GROUPS: Final = {
 }
 """The faults that have several kinds. Any other fault is a kind of its own."""
 
-NETWORK_FAULTS: Final = frozenset(("connection", "dns", "hold", "link", "partition", "schedule", "straggle"))
+NETWORK_FAULTS: Final = frozenset(("connection", "dns", "hold", "http", "link", "partition", "schedule", "straggle"))
 """The faults that leave the processes, disks and clocks of their targets alone."""
 
 

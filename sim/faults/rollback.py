@@ -6,7 +6,7 @@ from typing import ClassVar, Protocol, Self, cast
 from sim.checks.impact import Impact
 from sim.faults.fault import FaultContext, FigureStyle, Heal
 from sim.faults.selectors import max_servers_matched
-from sim.faults.services import _ProgramFault
+from sim.faults.services import ProgramFault
 from sim.world.node import Node
 from sim.world.world import World
 
@@ -15,7 +15,7 @@ class _Machine(Protocol):
     def snapshot_disk(self) -> Callable[[Self], None]: ...
 
 
-class Rollback(_ProgramFault):
+class Rollback(ProgramFault):
     """Restart real programs with an old disk, as when a backup or the snapshot of a virtual machine is restored.
 
     The disk is copied when the fault fires, and the node goes on. When the fault ends, the node loses power and starts

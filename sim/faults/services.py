@@ -42,7 +42,13 @@ class _Program(Protocol):
     def terminate(self) -> None: ...
 
 
-class _ProgramFault(Fault):
+def is_running(node: Node) -> bool:
+    return node.up and node.booted and not cast("_Program", node.actor).has_ended
+
+
+class ProgramFault(Fault):
+    """A fault that hits each of its nodes on its own."""
+
     needs_programs = True
     retargetable = True
     _lacking: ClassVar[str] = "real program"
@@ -73,7 +79,7 @@ class _ProgramFault(Fault):
     def _hit(self, world: World, node: Node, context: FaultContext, /) -> Heal: ...
 
 
-class Deploy(_ProgramFault):
+class Deploy(ProgramFault):
     """Replace real programs as an orchestrator does: SIGTERM, a grace period, and then KILL.
 
     Each starts again `machines.restart` after its end, whatever its status and its `supervisor`.
@@ -96,7 +102,7 @@ class Deploy(_ProgramFault):
         return True
 
     def _applies_to(self, node: Node, _: FaultContext) -> bool:
-        return node.up and node.booted and not cast("_Program", node.actor).has_ended
+        return is_running(node)
 
     def _hit(self, world: World, node: Node, context: FaultContext) -> Heal:
         old = node.actor
@@ -116,7 +122,7 @@ class Deploy(_ProgramFault):
         return kill
 
 
-class ConnectionFault(_ProgramFault):
+class ConnectionFault(ProgramFault):
     """Break one TCP connection of each node: the last on which it or another node has written.
 
     With `aim: {step: receive}`, that loses a request, or the reply to one that was carried out. If a `request` or a
@@ -191,7 +197,7 @@ class _DelayedData:
             pending.depart(pending.delay)
 
 
-class Dns(_ProgramFault):
+class Dns(ProgramFault):
     """Make the name server fail the lookups of nodes. Their open connections go on."""
 
     verb: ClassVar[str] = "dns"

@@ -82,6 +82,26 @@ class Stalled(Event):
     duration_ns: int
 
 
+class Intercepted(Event):
+    """An `http` fault has acted on a request of `caller` to this node."""
+
+    triggers_aim = False
+
+    fault: str
+    caller: str
+    request: str
+    action: str
+
+
+class OutOfMemory(Event):
+    """The fault `oom` has killed this process."""
+
+    triggers_aim = False
+
+    pid: int
+    program: str
+
+
 class Asserted(Event):
     """An assertion of an Antithesis SDK. `kind` is "always" or "sometimes". `holds` is None if it is only declared."""
 

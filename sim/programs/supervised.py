@@ -87,6 +87,7 @@ class Supervised(Actor):
         self._stream_name = "program"  # each process of an incarnation has random numbers of its own
         self._pending_events: list[tuple[Any, ...]] = []
         self._resume_pending = self._running = self._sigterm_sent = self.has_started = False
+        self._has_paid_for_start = False
         self._partial_line = b""
         self._partial_assertions: dict[int, bytes] = {}  # by process
         self._refusals: set[RefusedCall] = set()
@@ -144,6 +145,10 @@ class Supervised(Actor):
             self.has_ended = True
             self._become_ready()
             return
+        if self.machine.gateway.cost.start_ns and not self._has_paid_for_start:
+            self._has_paid_for_start = True
+            self.timer(self.start_when_ready).reset(self.machine.gateway.cost.start_ns)
+            return
         self.has_started, self.started_ns, self._first_printed = True, world.now, len(world.printed)
         if not self.awaited_sign:
             self._become_ready()
@@ -189,7 +194,7 @@ class Supervised(Actor):
         self._wake()
 
     def _wake(self) -> None:
-        if not self._resume_pending and not self._running:
+        if not self._resume_pending and not self._running and not self.machine.is_busy:
             self._resume_pending = True
             self._node.run_or_queue(self._resume, None)  # a paused node queues the call
 

@@ -91,6 +91,8 @@ def validate_system(name: str, entry: SystemEntry, model: Model) -> Iterator[Loc
     path = ("systems", name)
     if entry.https and find_spec("cryptography") is None:
         yield (*path, "https"), "its certificate needs a library: pip install cryptography"
+    if entry.cost is not None and software_of(entry) in ("actors", "maelstrom"):
+        yield (*path, "cost"), f"this applies only to real programs with sockets, found the model {entry.model}"
     if entry.mutant is not None and entry.mutant not in model.mutants:
         yield (
             (*path, "mutant"),

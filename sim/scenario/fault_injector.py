@@ -255,6 +255,8 @@ class FaultInjector:
             else:
                 world.at(world.now + RETRY_INTERVAL, lambda: self._fire(planned, occurrence))
             return
+        if planned.fault.is_speculative and planned.id.startswith(f"nemesis-{kind}-"):
+            return
         self.skipped.append(Skipped(planned.id, kind, world.now, context.skip_reason))
         world.record_fault(planned.id, "skip", kind, targets=())
 

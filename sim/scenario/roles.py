@@ -3,6 +3,8 @@
 import re
 from typing import Final
 
+from sim.faults.fault import FAULTS
+from sim.faults.http import Http
 from sim.model import SystemRole, find_model
 from sim.scenario.deployment import server_names, servers_for_faults, software_of
 from sim.scenario.schema import Scenario, SystemEntry
@@ -65,6 +67,21 @@ def depended_on(scenario: Scenario) -> set[str]:
 def external_servers(scenario: Scenario) -> tuple[str, ...]:
     names = server_names(scenario)
     return tuple(node for system, role in roles_of(scenario).items() if role == "external" for node in names[system])
+
+
+def decrypts_https(scenario: Scenario) -> bool:
+    """Decrypting changes the bytes on the wire, so a scenario that needs none of it keeps its earlier runs."""
+    if scenario.network.https is not None:
+        return scenario.network.https == "decrypted"
+    stubs, nemesis = [name for name, entry in scenario.systems.items() if entry.https], scenario.nemesis
+    if not stubs:
+        return False
+    is_drawn = nemesis is not None and (nemesis.requests or Http.verb in (*nemesis.kinds, *nemesis.also))
+    return (
+        (is_drawn and FAULTS[Http.verb] is Http)
+        or any(isinstance(entry.fault, Http) for entry in scenario.faults)
+        or any(scenario.systems[name].cost or roles_of(scenario).get(name) == "external" for name in stubs)
+    )
 
 
 def jobs_under_test(scenario: Scenario) -> list[str]:

@@ -14,6 +14,7 @@ from sim.checks.check import Check
 from sim.faults import Fault
 from sim.faults.aim import AimField
 from sim.faults.awaited import AwaitedField
+from sim.faults.http import PathGlob
 from sim.faults.selectors import Selector
 from sim.model import SystemRole
 from sim.scenario.fields import Every, Expect, MaxDown, Values
@@ -53,6 +54,19 @@ Names = Annotated[tuple[str, ...], BeforeValidator(_as_list)]
 HostNames = Annotated[tuple[Annotated[str, AfterValidator(_host_name)], ...], BeforeValidator(_as_list)]
 
 
+class CostEntry(Section):
+    """The virtual time that each real server of a system spends computing. It does nothing else meanwhile."""
+
+    start: Duration = 0
+    """The time before each start of its program, such as that for loading a model."""
+    request: Duration = 0
+    """The time before each HTTP response, except an error."""
+    chunk: Duration = 0
+    """The time before each chunk of a streamed response: a server-sent event, a JSON line or any other piece."""
+    path: PathGlob = "*"
+    """Only requests whose path matches this glob cost time."""
+
+
 class SystemEntry(Section):
     """One system: a model on some servers."""
 
@@ -77,6 +91,8 @@ class SystemEntry(Section):
     A `service` gets kills, deploys and connection resets. A `store` gets power cuts, disk faults and outages. An
     `external` system, such as a stub, gets only network faults, and keeps its state. A `job` runs to an end.
     """
+    cost: CostEntry | None = None
+    """How long its real programs compute. Without it, computing takes no virtual time."""
 
 
 class ComposeEntry(Section):
@@ -198,6 +214,11 @@ class NetworkEntry(Section):
     """Pairs of nodes that never have a link between them."""
     sockets: Literal["lenient", "strict"] = "lenient"
     """With `strict`, a `main` has the network of a `command`: short writes, failing lookups and unreachable hosts."""
+    https: Literal["opaque", "decrypted"] | None = None
+    """Whether the simulator decrypts the requests to `https` stubs, so that faults, costs and records apply to them.
+
+    By default it does so only if the scenario has an `http` fault, or if a stub is external or has a `cost`.
+    """
 
 
 class ClockEntry(Section):
@@ -361,6 +382,8 @@ class Nemesis(Section):
     """The faults of `auto` on real programs wait for a target, and your own models of programs count as programs."""
     elections: pydantic.StrictBool = False
     """With `episodes`, clusters of real programs get changes of leader, and in some seeds lose a server for good."""
+    requests: pydantic.StrictBool = False
+    """`auto` adds `http` faults for services and external systems, and `oom` for systems with a memory limit."""
     at_calls: Probability = 0
     """The share of the crashes of `auto` that hit a real program right behind a file call, mostly a rare one."""
     stalls: Probability = 0

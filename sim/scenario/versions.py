@@ -81,6 +81,7 @@ DEFAULTS: Final = (
     Default(3, "nemesis.fitted", False, True, "`auto` skips few faults.", _is_auto),
     Default(3, "nemesis.elections", False, True, "`auto` changes the leaders of real clusters too.", _is_auto),
     Default(3, "nemesis.stalls", "0%", "40%", "`auto` searches Linux programs for thread races.", _is_auto),
+    Default(3, "nemesis.requests", False, True, "`auto` fails, repeats and cuts HTTP requests.", _is_auto),
     Default(3, "tests.must_pass", "always", "after-faults", "A test suite may fail during a fault.", _is_singleton),
     Default(3, "machines.commit_interval", None, "5s", "ext4 commits its journal as Linux does by default."),
     Default(3, "recovery.back_off", False, True, "A recovery that cannot succeed costs little."),

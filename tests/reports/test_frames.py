@@ -12,6 +12,7 @@ from reports import frames
 from reports.frames.events import NoEvents
 from reports.frames.samples import NotASample
 from reports.recording import NotRecordable
+from sim.world.received import ReceivedRequest
 from tests.explore.debugger.stage import LEASE, SEED
 from tests.reports.stage import ROOT, storm, swept
 
@@ -23,6 +24,9 @@ FRAMES: dict[str, Callable[[], pd.DataFrame]] = {
     "messages": lambda: frames.messages(storm()),
     "faults": lambda: frames.faults(storm()),
     "output": lambda: frames.output(replace(storm(), printed=((5, "n1", "ready"),))),
+    "requests": lambda: frames.requests(
+        replace(storm(), requests=(ReceivedRequest("bank", "n1", "c1", 5, "POST", "/pay?id=1", {}, b""),))
+    ),
     "samples": lambda: frames.samples(storm(), "Committed.index"),
     "state": lambda: frames.state(sim.run(LEASE, SEED), "lease_until"),
     "rows": lambda: frames.rows(swept()).drop(columns=["network.loss", "systems.kv.nodes"]),

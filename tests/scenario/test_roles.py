@@ -61,7 +61,7 @@ def test_an_undeclared_leaf_gets_the_faults_of_a_store_too():
 
 def test_an_external_system_is_the_target_of_network_faults_only():
     kinds = planned(load({"bank": program("external"), "web": program()}), "bank", seeds=32)
-    assert kinds.keys() == {"partition", "link"}
+    assert kinds.keys() == {"partition", "link", "http"}
 
 
 @pytest.mark.parametrize(

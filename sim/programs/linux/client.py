@@ -49,7 +49,11 @@ class LinuxClient(LinuxNode, WorkloadRunner):
         return installation._replace(mounts=(*installation.mounts, *(one for one in shown if one.path not in known)))
 
     def _standard_files(self, kernel: LinuxKernel) -> Sequence[File]:
-        self._calls = {**self._begin_workload(), "fail": self._fail}
+        self._calls: dict[str, Callable[..., Any]] = {
+            **self._begin_workload(),
+            "fail": self._fail,
+            "received": lambda: self._send(self._received()),
+        }
         self._input, self._frames = Input(), bytearray()
         self._send({**self._task(), "folder": os.getcwd()})
         console = Console(kernel)

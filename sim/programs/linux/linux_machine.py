@@ -79,6 +79,11 @@ class LinuxMachine(Machine):
         self.world.trace.cause = 0
         self.world.record_event(self.node, SystemCalls(count, digest.hex()[:32]))
 
+    def keep_busy(self, duration_ns: int) -> int:
+        if self.kernel is not None:
+            self.kernel.clock.let_simulation_catch_up()
+        return super().keep_busy(duration_ns)
+
     def connect(self, handle: int, source_host: str, peer: Address, reuse_address: bool) -> int:
         self.has_connected = True
         return super().connect(handle, source_host, peer, reuse_address)

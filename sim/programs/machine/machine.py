@@ -11,6 +11,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from sim.programs import cpu_affinity
+from sim.programs.gateway.gateway import OWN_HANDLES, Gateway
 from sim.programs.health import Health
 from sim.programs.machine import icmp, name_server
 from sim.programs.machine.addresses import (
@@ -85,6 +86,9 @@ class Machine:
         self._last_incoming_handle = 0
         self._accepted: set[tuple[ConnectionKey, int]] = set()
         """The connections that were ever accepted. It stands in for TCP's initial sequence numbers, so it survives."""
+        self.gateway = Gateway(self)
+        self.busy_until_ns = 0
+        """The world's time until which the program computes, as its system's `cost` says, and does nothing else."""
         self._reset_tables()
         self.world.before_fingerprint.append(lambda: self.program.end_line() if self.program else None)
         calls: tuple[Callable[..., Any], ...] = (
@@ -142,11 +146,15 @@ class Machine:
             self.close_all()
             return
         self.powered = False
+        self.busy_until_ns = 0
         for connection in list(self._connections.values()):
             connection.discard()
+        self.gateway.on_program_end()
         self._reset_tables()
 
     def close_all(self) -> None:
+        self.busy_until_ns = 0
+        self.gateway.on_program_end()
         for handle in [*self._ports["tcp"], *self._connection_by_handle, *self._ports["udp"]]:
             self.close_socket(handle)
 
@@ -155,6 +163,18 @@ class Machine:
         cpu_affinity.unpin()
         if self.program is not None:
             self.program.kill()
+
+    def keep_busy(self, duration_ns: int) -> int:
+        """Add work behind that which is under way, and return when it ends."""
+        self.busy_until_ns = max(self.busy_until_ns, self.world.now) + duration_ns
+        return self.busy_until_ns
+
+    @property
+    def is_busy(self) -> bool:
+        return self.busy_until_ns > self.world.now
+
+    def has_socket(self, handle: int) -> bool:
+        return handle in self._connection_by_handle
 
     def latest_connection(self) -> list[Connection]:
         """Return the ends, this one first, of the open connection to another node that was written to last."""
@@ -305,19 +325,25 @@ class Machine:
         handle = self._last_incoming_handle
         listener.accept_queue.append(handle)
         self._attach(handle, connection)
+        self.gateway.adopt(connection, handle)
         self._reported_send_space[handle] = connection.send_space
         _, peer_port, port = connection.key
         local, peer = (connection.local_host, port), (connection.peer_host, peer_port)
         self._notify_program(listener.handle, "accepted", handle, local, peer, connection.send_space)
 
     def on_data(self, connection: Connection, data: bytes) -> None:
-        self._notify_program(self._handle_by_connection[connection], "data", data)
+        if (link := self.gateway.links.get(connection)) is not None:
+            link.on_data(data)
+        else:
+            self._notify_program(self._handle_by_connection[connection], "data", data)
 
     def on_urgent(self, connection: Connection, byte: bytes) -> None:
         self._notify_program(self._handle_by_connection[connection], "urgent", byte)
 
     def on_eof(self, connection: Connection) -> None:
-        if connection in self._handle_by_connection:
+        if (link := self.gateway.links.get(connection)) is not None:
+            link.on_eof()
+        elif connection in self._handle_by_connection:
             self._notify_program(self._handle_by_connection[connection], "eof")
 
     def on_writable(self, connection: Connection) -> None:
@@ -337,6 +363,8 @@ class Machine:
         if self._connections.get(connection.key) is connection:
             del self._connections[connection.key]
             self._connections_per_port[connection.local_port] -= 1
+        if (link := self.gateway.links.pop(connection, None)) is not None:
+            link.on_closed()
         self._detach(connection)
 
     def is_unreachable(self, connection: Connection) -> bool:
@@ -412,7 +440,9 @@ class Machine:
         connection = self._connection_by_handle.get(handle)
         if connection is not None:
             self._detach(connection)
-            if abort:
+            if (link := self.gateway.links.get(connection)) is not None:
+                link.close(abort=abort)
+            elif abort:
                 connection.abort()
             else:
                 connection.close()
@@ -491,7 +521,10 @@ class Machine:
         connection = self._connection_by_handle.get(handle)
         if connection is not None:
             self._reported_send_space[handle] -= len(data)
-            connection.write(data)
+            if (link := self.gateway.links.get(connection)) is not None:
+                link.send(data)
+            else:
+                connection.write(data)
             self._report_contact(connection.peer)
             for observer in self.world.send_observers:
                 observer(self.node.name, connection.peer, data)
@@ -554,7 +587,7 @@ class Machine:
     def shutdown(self, handle: int) -> None:
         connection = self._connection_by_handle.get(handle)
         if connection is not None:
-            connection.shutdown()
+            self.gateway.links.get(connection, connection).shutdown()
 
     # Calls on bound UDP sockets.
 
@@ -592,7 +625,9 @@ class Machine:
                 observer(self.node.name, peer)
 
     def _notify_program(self, handle: int, event: str, *arguments: Any) -> None:
-        if self.program is not None:
+        if handle < OWN_HANDLES:
+            self.gateway.on_own_event(handle, event, *arguments)
+        elif self.program is not None:
             self.program.notify((handle, event, *arguments))
 
     def _send_between(self, to: str, message: Message, source_host: str, host: str) -> None:

@@ -9,6 +9,7 @@ from typing import Any
 
 from sim.output.error_text import without_colours
 from sim.programs.events import Verified, VerifyStack
+from sim.programs.machine.machine import Machine
 from sim.programs.promises.client_class import read_client_class
 from sim.programs.promises.verification import verify_on
 from sim.programs.supervised import Supervised
@@ -75,6 +76,7 @@ class WorkloadRunner(Supervised):
             "note": self._node._world.notes.setdefault,
             "next operation": self._schedule_operation,
             "verified": self._record_verified,
+            "received": self._received,
         }
 
     def _task(self) -> dict[str, Any]:
@@ -226,6 +228,13 @@ class WorkloadRunner(Supervised):
             for row in self._node._world.operations.rows
             if self._node._world.nodes[row.client].machine is not None  # not the clients of models
         ]  # fmt: skip
+
+    def _received(self) -> tuple[list[str], list[tuple[object, ...]]]:
+        """Return the systems that keep records of their requests, and those records."""
+        world = self._node._world
+        machines = (node.machine for node in world.nodes.values() if isinstance(node.machine, Machine))
+        systems = {machine.node.system for machine in machines if machine.gateway.keeps_records}
+        return sorted(systems), list(map(tuple, world.received))
 
     def _record_verified(
         self, outcome: str, place: str, text: str, values: list[str], stack: Sequence[str] = ()

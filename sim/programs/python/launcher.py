@@ -27,6 +27,8 @@ _ADDR_NO_RANDOMIZE = 0x0040000
 If a container forbids the flag, the fork server runs without it.
 """
 
+_MODULES_PER_MESSAGE = 500  # the names of a large SDK's modules do not fit into one
+
 HASH_SEEDS = 3
 """The number of values of PYTHONHASHSEED among which processes differ."""
 
@@ -65,7 +67,8 @@ class ForkServer:
         control, _ = self._interpreters[key]
         if key not in self._preloaded:
             self._libraries = self._libraries or self._find_libraries(control, startup)
-            control.send(marshal.dumps(self._libraries))
+            for start in range(0, len(self._libraries), _MODULES_PER_MESSAGE):
+                control.send(marshal.dumps(self._libraries[start : start + _MODULES_PER_MESSAGE]))
             self._preloaded.add(key)
         return control
 

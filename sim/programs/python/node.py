@@ -143,6 +143,7 @@ class PythonNode(WorkloadRunner):
             "pid": self._next_pid(),
             "listing_key": self._node._world.stream("node", self.name, "listing").word().to_bytes(8, "little"),
             "preempt": config.preempt,
+            "yields_after_send": self.machine.gateway.has_request_costs,
         }
 
     # Running the child.
@@ -190,7 +191,7 @@ class PythonNode(WorkloadRunner):
             return True
         deadline, has_waited = arguments
         self._never_blocked = not has_waited
-        if self._pending_events:
+        if self._pending_events and not self.machine.is_busy:
             self._send_events()
             return True
         if deadline is None:

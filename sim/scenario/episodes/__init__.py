@@ -12,6 +12,7 @@ from sim.faults.kinds import NETWORK_FAULTS
 from sim.scenario import auto
 from sim.scenario.deployment import client_names, may_share_boot, quorum_systems, runs_programs, software_of
 from sim.scenario.episodes.clusters import LostServer, RealElections
+from sim.scenario.episodes.gateways import with_added_faults
 from sim.scenario.episodes.playbook import Playbook
 from sim.scenario.episodes.protocols import Elections
 from sim.scenario.episodes.services import Dense, LongOutage, Mixed
@@ -63,9 +64,10 @@ def drawn_faults(scenario: Scenario, seed: int, servers: int, outages: list[Outa
     playbook = _playbook(scenario, seed, outages)
     faults = playbook.play(scenario.duration) if playbook else []
     if playbook and faults:
-        return _fitted(scenario, faults), playbook.note()
-    faults, note = auto.drawn_faults(scenario, seed, servers, outages)
-    return _fitted(scenario, faults), note
+        note = playbook.note()
+    else:
+        faults, note = auto.drawn_faults(scenario, seed, servers, outages)
+    return with_added_faults(scenario, seed, _fitted(scenario, faults), note)
 
 
 def _fitted(scenario: Scenario, faults: list[PlannedFault]) -> list[PlannedFault]:

@@ -1,3 +1,3 @@
-from tests.programs.services.running import project
+from tests.programs.services.running import project, shared_project
 
-__all__ = ["project"]
+__all__ = ["project", "shared_project"]

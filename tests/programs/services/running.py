@@ -50,6 +50,15 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Project:
     return Project(tmp_path)
 
 
+@pytest.fixture
+def shared_project(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> Project:
+    """A project in the same folder for all tests, so that they share the fork servers of their programs."""
+    (folder := tmp_path_factory.getbasetemp() / "shared-project").mkdir(exist_ok=True)
+    monkeypatch.setattr(sys, "path", [str(folder), *(path for path in sys.path if path != str(folder))])
+    monkeypatch.chdir(folder)
+    return Project(folder)
+
+
 def system(nodes: int = 1, **parameters: object) -> dict[str, object]:
     return {"model": "program", "nodes": nodes, "parameters": parameters}
 

@@ -70,6 +70,7 @@ def run_child(fd: int) -> NoReturn:
     breakpoints.install()
     scheduler.simulator = simulator
     scheduler.preemptive = startup["preempt"] != "waits"
+    scheduler.yields_after_send = startup["yields_after_send"]
     importing.install(preempt_lines=startup["preempt"] == "lines")
     scheduler.run(lambda: _run_program(startup), startup["scheduler_seed"])
 

@@ -28,7 +28,9 @@ class _Simulator(Connection, StepSource):
         body = marshal.dumps(call, _MARSHAL_VERSION)
         os.write(_TO_SIMULATOR, len(body).to_bytes(4, "little") + body)
 
-    request = post  # the only one ends the run
+    def request(self, *call: Any) -> Any:
+        self.post(*call)
+        return self.receive()
 
     def receive(self) -> Any:
         return marshal.loads(self._input.read(int.from_bytes(self._input.read(4), "little")))

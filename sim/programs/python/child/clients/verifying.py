@@ -18,12 +18,15 @@ from contextlib import suppress
 from functools import cache
 from importlib.machinery import SourceFileLoader
 from types import CodeType
-from typing import Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from sim.programs.python.child.concurrency.scheduler import scheduler
 from sim.programs.python.child.diagnostics import abort_if_unsupported, format_error
 from sim.programs.python.child.entry_points import load_entry_point
 from sim.programs.python.child.locations import is_library_file
+
+if TYPE_CHECKING:
+    from sim.world.received import ReceivedRequest
 
 _HELPER, _VALUES = "@seedstorm_assert", "@values"  # no source can spell these names
 _TEXT_MAX = 400
@@ -71,6 +74,17 @@ class History(list[Operation]):
             text = f"verify selects {verb!r}, but no client has that verb; there are {known}"
             scheduler.simulator.post("note", f"selection of {verb!r}", text)
         return selected
+
+    def requests(self, system: str = "") -> list["ReceivedRequest"]:
+        """Return the HTTP requests that an external system, or any, has received until now."""
+        from sim.world.received import ReceivedRequest
+
+        systems, rows = scheduler.simulator.request("received")
+        if not systems or (system and system not in systems):
+            found = f"{system!r} keeps no records" if system else "no system keeps records"
+            raise LookupError(f"{found}; only a system with `role: external` does")
+        requests = (ReceivedRequest(*row) for row in rows)
+        return [request for request in requests if system in ("", request.system)]
 
 
 def run_verify(entry_point: str, rows: Sequence[Sequence[Any]], verbs: Sequence[str]) -> None:

@@ -64,6 +64,7 @@ class Scheduler:
         """Whether the program has used a second thread. Those of `internal_threads` do not count."""
         self._starting_internal = False
         self.preemptive = False
+        self.yields_after_send = False
         self.alarm: tuple[int, Callable[[], None]] | None = None
         """The time at which the process's interval timer expires, and what happens then."""
         self.dispatch_event: Callable[[tuple[Any, ...]], None] = lambda _: None

@@ -305,6 +305,8 @@ class Socket:
                     raise
                 return sent
             sent += count
+            if scheduler.yields_after_send:  # the simulator may charge for what was sent
+                scheduler.yield_to_simulator(scheduler.now_ns)
             if sent == len(data) or not waits:
                 return sent
 
