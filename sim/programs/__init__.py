@@ -5,6 +5,7 @@
 standard input and output with the network, on which each line is a `JsonMessage`.
 `operation` records a client operation for the checks. `roll_out` is a fault that restarts the servers one by one.
 `Assertions` and `Verify` are the checks of what a service promises, and `client_verbs` finds its operations.
+`put_provider` runs the stand-in for model providers.
 Each name is imported on first use.
 """
 
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from sim.programs.promises.client_class import client_verbs, read_client_class
     from sim.programs.promises.operations import operation
     from sim.programs.promises.verification import Verify
+    from sim.programs.provider_system import put_provider, read_recorded_replies
     from sim.programs.rolling_restart import roll_out
 
 _MODULES = {
@@ -56,6 +58,8 @@ _MODULES = {
     "program": ".model_builder",
     "put": ".model_builder",
     "put_command": ".model_builder",
+    "put_provider": ".provider_system",
+    "read_recorded_replies": ".provider_system",
     "roll_out": ".rolling_restart",
     "Body": ".maelstrom.json_messages",
     "JsonMessage": ".maelstrom.json_messages",
@@ -98,8 +102,10 @@ __all__ = [
     "put",
     "put_command",
     "put_maelstrom_nodes",
+    "put_provider",
     "read_client_class",
     "read_env_files",
+    "read_recorded_replies",
     "roll_out",
     "scenario_folders",
     "signal_number",
