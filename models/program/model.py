@@ -16,7 +16,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, ValidationInfo, fie
 
 from sim import SECOND, Check, Model, Parameters, RunRecord, System, Verdict
 from sim.invariants import NO_CLIENTS, nothing_judged
-from sim.parameters import Duration
+from sim.parameters import Duration, Size
 from sim.programs import (
     Assertions,
     Bind,
@@ -38,6 +38,7 @@ from sim.programs import (
 from sim.programs import put as install_program
 
 _ENTRY_POINT = re.compile(r"[\w.]+(:[\w.]+)?")
+_MEMORY_BYTES_MIN = 6 << 20
 _MODEL_BY_SPEC = {
     "kv": "program",
     "queue": "models.program:QUEUE",
@@ -57,6 +58,15 @@ Words = Annotated[
     tuple[Text, ...], BeforeValidator(lambda value: shlex.split(value) if isinstance(value, str) else value)
 ]
 """A program and its arguments: a list, or one line that is split as a shell would split it."""
+
+
+def _enough_memory(size: int) -> int:
+    if size < _MEMORY_BYTES_MIN:
+        raise ValueError(f"expected at least 6MiB, as Docker does, found {size:,} bytes")
+    return size
+
+
+MemoryLimit = Annotated[Size, AfterValidator(_enough_memory)]
 
 
 class ReadyProbe(Parameters):
@@ -221,6 +231,8 @@ class Settings(Parameters):
     """Further folders of the host that the program may read, at their own paths."""
     cpus: Annotated[int, Field(ge=1, le=64)] = 1
     """The number of processors that the program sees."""
+    memory: MemoryLimit | None = None
+    """The memory limit that the program sees in /proc and its cgroup. Only the fault `oom` enforces it."""
     strace: bool = False
     """Whether to record every system call in the trace and the output. This changes the fingerprint."""
     leader: Annotated[
@@ -286,6 +298,7 @@ class Settings(Parameters):
             supervisor=self.supervisor,
             strict_names=self.names == "strict",
             cpus=self.cpus,
+            memory_bytes=self.memory,
             strace=self.strace,
             job=self.job,
             volumes=self.volumes,
@@ -303,7 +316,8 @@ class Settings(Parameters):
 _ONLY_FOR = {
     ("main",): "preempt",
     ("command",): "image setup mounts",
-    ("command", "container"): "files ready volumes tmpfs stdin cpus strace leader starts_after stop_signal stop_grace",
+    ("command", "container"): """files ready volumes tmpfs stdin cpus memory strace leader starts_after stop_signal
+        stop_grace""",
 }
 """The parameters that apply only to some kinds of program."""
 

@@ -9,6 +9,7 @@ from typing import Annotated, Any, Literal, TypeVar
 from pydantic import BeforeValidator, Field
 
 from models.program import MODEL as PROGRAM
+from models.program import MemoryLimit
 from sim import Model, Parameters, Script, System
 from sim.programs import (
     CannotRun,
@@ -47,6 +48,8 @@ class ServerSettings(Parameters):
     """How the client runs: as a `main`, or more slowly as a `command`, which psycopg and other C code need."""
     cpus: Annotated[int, Field(ge=1, le=64)] = 1
     """The number of processors that the server sees."""
+    memory: MemoryLimit | None = None
+    """The memory limit that the server sees in /proc and its cgroup. Only the fault `oom` enforces it."""
     strace: bool = False
     """Whether to record every system call in the trace and the output. This changes the fingerprint."""
 
@@ -117,6 +120,7 @@ def recipe(
 
     def command_of(chosen: S, hosts: Sequence[str], index: int) -> Command:
         own = replace(command(chosen, hosts, index), cpus=chosen.cpus, strace=chosen.strace, supervisor="always")
+        own = replace(own, memory_bytes=chosen.memory)
         return _with_software(own, chosen, name)
 
     def client_of(chosen: S) -> str:

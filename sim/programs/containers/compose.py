@@ -29,8 +29,8 @@ from sim.world.units import MS, SECOND, US
 Json = dict[str, Any]
 
 WITHOUT_EFFECT: Final = {
-    "a node has no limits on resources": """blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota
-        cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset deploy.resources mem_limit mem_reservation mem_swappiness
+    "only a node's memory has a limit": """blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota
+        cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset deploy.resources mem_reservation mem_swappiness
         memswap_limit oom_kill_disable oom_score_adj pids_limit shm_size storage_opt ulimits""",
     "a node has Docker's default privileges, and no terminal": """cap_add cap_drop device_cgroup_rules group_add ipc
         privileged security_opt stdin_open sysctls tty userns_mode uts""",
@@ -212,6 +212,7 @@ class Service:
         self.unused: dict[str, str] = {}
         self.image = self._take_image(given.get("container"), folders)
         self._take_process()
+        self._take_memory()
         self._take_start(present, given)
         self._take_volumes(given)
         self._take_files("secrets", "/run/secrets")
@@ -261,6 +262,15 @@ class Service:
                 self.problems.append(("environment", f"the value of {name} is in another encoding; expected UTF-8"))
         if "stop_grace_period" in left:
             parameters["stop_grace"] = f"{_nanoseconds(left.pop('stop_grace_period'))}ns"
+
+    def _take_memory(self) -> None:
+        """Compose has converted the sizes to bytes. 0 and -1 mean no limit."""
+        resources = deepcopy(self._left.pop("deploy.resources", {}))
+        sizes = (resources.get("limits", {}).pop("memory", 0), self._left.pop("mem_limit", 0))
+        if limit := next((int(size) for size in sizes if int(size) > 0), None):
+            self.parameters["memory"] = f"{limit}B"
+        if any(resources.values()):
+            self._left["deploy.resources"] = resources
 
     def _take_start(self, present: Collection[str], given: Mapping[str, object]) -> None:
         left, parameters = self._left, self.parameters

@@ -76,6 +76,8 @@ class Command:
     """Whether the node starts no process by itself, and only waits for test commands."""
     remedies: Mapping[str, str] = field(default_factory=dict)
     """What a failed `recovery` advises, by a text that the program has printed before it exited."""
+    memory_bytes: int | None = None
+    """The memory limit that it sees."""
 
     @property
     def probe(self) -> Sequence[str]:

@@ -10,14 +10,12 @@ from sim.programs.abi.processes import Rlimit, Rusage, SchedAttr, Sysinfo, Utsna
 from sim.programs.abi.structure import INT, UINT, ULONG
 from sim.programs.abi.time import Timespec, Timeval, Tms
 from sim.programs.linux.calls import Errno, Int, Unsupported, always, check_flags, register, system_call
+from sim.programs.linux.memory_use import RESIDENT_BYTES
 from sim.programs.linux.tasks import CLOCK_TICK, Process, Thread
 from sim.programs.linux.x86_64.abi import MACHINE
 from sim.world.units import MS, SECOND
 
 RELEASE: Final = "6.1.0"
-MEMORY_BYTES: Final = 8 << 30
-RESIDENT_BYTES: Final = 10 << 20
-"""What every process seems to take of it. The real figure depends on the host."""
 _UNENFORCED_LIMITS = {RLIMIT_AS: "RLIMIT_AS", RLIMIT_CPU: "RLIMIT_CPU", RLIMIT_DATA: "RLIMIT_DATA"}
 _SCHED_ATTR_SIZE_MIN = 48
 _TIME_SLICE = 3 * MS
@@ -302,9 +300,8 @@ def sys_uname(thread: Thread, address: int) -> int:
 def sys_sysinfo(thread: Thread, address: int) -> int:
     kernel = thread.kernel
     uptime = kernel.clock.monotonic() // SECOND
-    thread.store(
-        address, Sysinfo(uptime, totalram=MEMORY_BYTES, freeram=MEMORY_BYTES // 2, procs=len(kernel.processes))
-    )
+    total, used = kernel.memory_use.total_bytes, kernel.memory_use.used_bytes
+    thread.store(address, Sysinfo(uptime, totalram=total, freeram=total - used, procs=len(kernel.processes)))
     return 0
 
 

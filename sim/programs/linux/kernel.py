@@ -40,6 +40,7 @@ from sim.programs.linux.fs.disk_fs import DiskFileSystem
 from sim.programs.linux.fs.generated import Tree
 from sim.programs.linux.fs.vfs import Directory, Regular, VNode
 from sim.programs.linux.host_limits import host_limits
+from sim.programs.linux.memory_use import MemoryUse
 from sim.programs.linux.net import sockets
 from sim.programs.linux.net.inet import InetSocket
 from sim.programs.linux.net.unix import UnixSocket
@@ -118,6 +119,7 @@ class LinuxKernel:
         self.cpus = cpus
         self.real_files = RealFiles()
         self.clock = NodeClock(self.real_files)
+        self.memory_use = MemoryUse(self)
         self.processes: dict[int, Process] = {}
         """By pid, including those that have ended and were not waited for."""
         self.first: Process | None = None

@@ -11,7 +11,7 @@ from typing import Any
 from sim.programs import cpu_affinity
 from sim.programs.abi.signals import Siginfo
 from sim.programs.containers.options import signal_number
-from sim.programs.events import Executed, SystemCall
+from sim.programs.events import Executed, OutOfMemory, SystemCall
 from sim.programs.health import AT_ONCE, excerpt
 from sim.programs.host import Unavailable
 from sim.programs.linux import signals
@@ -31,6 +31,7 @@ from sim.programs.linux.probes import CommandAttempt
 from sim.programs.linux.readiness import Readiness
 from sim.programs.linux.standard_files import Input
 from sim.programs.linux.starting import SetupFailed, equip, first_disk
+from sim.programs.linux.tasks import Process
 from sim.programs.machine.addresses import hostname
 from sim.programs.machine.machine import Machine
 from sim.programs.promises.assertion_file import ASSERTION_ENVIRONMENT
@@ -202,8 +203,7 @@ class LinuxNode(Supervised):
         kernel = self._kernel
         if kernel is None:
             return []
-        spared = {*self._test_sessions, self._readiness.probe_session}
-        running = [one for one in kernel.processes.values() if one.status is None and one.session not in spared]
+        running = self._own_processes(kernel)
         if which == "main":
             running = [process for process in running if process is kernel.first]
         elif which == "worker":
@@ -211,6 +211,21 @@ class LinuxNode(Supervised):
             running = [process for process in leaves if process is not kernel.first] or leaves
         found = [(process.pid, process.real.command_line()) for process in running]
         return [(pid, line) for pid, line in found if which in ("main", "worker") or which in line]
+
+    def _own_processes(self, kernel: LinuxKernel) -> list[Process]:
+        """Return the running processes, without those of probes and test commands."""
+        spared = {*self._test_sessions, self._readiness.probe_session}
+        return [one for one in kernel.processes.values() if one.status is None and one.session not in spared]
+
+    def fill_memory(self, within_ns: int) -> None:
+        if (kernel := self._kernel) is not None:
+            kernel.memory_use.fill(self.clock.elapsed(), within_ns, self._own_processes(kernel))
+
+    def kill_for_memory(self) -> None:
+        kernel = self._kernel
+        if kernel and (victim := kernel.memory_use.take_victim(self.clock.elapsed(), self._own_processes(kernel))):
+            self.emit(OutOfMemory(victim.pid, os.path.basename(victim.executable)), at_once=True)
+            self.send_signal(victim.pid, "KILL")
 
     def latest_pid(self) -> int:
         thread = self._kernel and self._kernel.current

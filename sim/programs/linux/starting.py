@@ -44,6 +44,7 @@ def equip(kernel: LinuxKernel, machine: LinuxMachine, command: Command, installa
     if (container := installation.image) is not None:
         kernel.is_container = True
         world.host_files[f"the image {command.container}"] = str(container.file)
+    kernel.memory_use.limit = command.memory_bytes
     kernel.real_files.used = world.host_files
     if world.setting.programs.has_tests:  # for programs without an SDK, such as shell scripts
         kernel.extra_files[OUTPUT_FOLDER] = OutputFolder(kernel)

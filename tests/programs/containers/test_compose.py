@@ -93,9 +93,7 @@ def test_the_restart_policy_holds(project, policy, code, restarts):
 
 
 def test_every_other_key_is_listed_or_refused(project, capsys):
-    assert (
-        "without effect in a: labels, mem_limit" in run(project("  a: {image: app, mem_limit: 1g, labels: [x]}")).notes
-    )
+    assert "without effect in a: labels, shm_size" in run(project("  a: {image: app, shm_size: 1g, labels: [x]}")).notes
     with pytest.raises(ScenarioErrors) as raised:
         project("""  a:
     build: .
@@ -370,3 +368,12 @@ def test_new_requests_go_to_the_service_that_publishes_their_port(project, tmp_p
     (workload,) = load("scenarios/shop.yaml").scenario.workload
     assert (workload.system, workload.requests.file, workload.requests.port) == ("api", file, 8000)
     assert "sim crash scenarios/shop.yaml --for 10m" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("limit", ["mem_limit: 64m", "deploy: {resources: {limits: {memory: 64M}}}"])
+def test_a_memory_limit_shows_in_the_cgroup(project, limit):
+    result = run(
+        project(f"  a: {{image: app, {limit}, command: ['read n < /sys/fs/cgroup/memory.max; echo $$n; sleep 9']}}")
+    )
+    assert lines(result) == [str(64 << 20)]
+    assert not any("without effect" in note for note in result.notes)

@@ -1,6 +1,6 @@
 """The parts of /proc and /sys that runtimes read. See proc(5).
 
-Sizes of memory are constants, and counters of devices are zero: the real figures depend on the host.
+Sizes of memory come from `memory_use.py`, and counters of devices are zero: the real figures depend on the host.
 """
 
 import os
@@ -82,27 +82,29 @@ def sys_tree(kernel: "LinuxKernel") -> Tree:
         "block": {},
         "class": {"net": cards},
         "devices": {"system": {"cpu": cpus}},
-        "fs": {"cgroup": {}},
+        "fs": {"cgroup": kernel.memory_use.cgroup_files()},
         "kernel": {"mm": {"transparent_hugepage": huge_pages}},
     }
 
 
 def proc_tree(kernel: "LinuxKernel") -> Tree:
     """Most entries are functions, because the tree is made at every look-up."""
-    thread = kernel.current
+    thread, has_limit = kernel.current, kernel.memory_use.limit is not None
+    controllers = "".join(f"{name}\t0\t1\t1\n" for name in ("cpuset", "cpu", "cpuacct", "memory") if has_limit)
     return {
         **{str(pid): partial(_process, process) for pid, process in kernel.processes.items()},
         "self": Link(str(thread.process.pid) if thread else "1"),
         "thread-self": Link(f"{thread.process.pid}/task/{thread.tid}" if thread else "1"),
-        "cgroups": "#subsys_name\thierarchy\tnum_cgroups\tenabled\n",
+        "cgroups": "#subsys_name\thierarchy\tnum_cgroups\tenabled\n" + controllers,
         "cmdline": "root=/dev/sda\n",
         "cpuinfo": partial(_cpuinfo, kernel),
         "diskstats": "   8       0 sda" + " 0" * 17 + "\n",
         "filesystems": "nodev\tproc\nnodev\tsysfs\nnodev\ttmpfs\nnodev\toverlay\n\text4\n",
         "loadavg": "0.00 0.00 0.00 1/1 1\n",
-        "meminfo": _meminfo,
+        "meminfo": partial(_meminfo, kernel),
         "mounts": partial(mounts_text, kernel),
         "net": partial(_net, kernel),
+        **({"pressure": {"memory": kernel.memory_use.pressure_text}} if has_limit else {}),
         "stat": partial(_machine_stat, kernel),
         "swaps": "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n",
         "sys": partial(_sysctl, kernel),
@@ -119,10 +121,11 @@ def _cpuinfo(kernel: "LinuxKernel") -> str:
     return "".join(_lines({"processor": n, **common, "core id": n}, "\t: ") + "\n" for n in range(kernel.cpus))
 
 
-def _meminfo() -> str:
-    total = identity.MEMORY_BYTES >> 10
+def _meminfo(kernel: "LinuxKernel") -> str:
+    total = kernel.memory_use.total_bytes >> 10
+    free = total - (kernel.memory_use.used_bytes >> 10)
     unused = "Buffers Cached SwapCached Active Inactive SwapTotal SwapFree Dirty Writeback Shmem Slab SReclaimable"
-    sizes = {"MemTotal": total, "MemFree": total // 2, "MemAvailable": total // 2, **dict.fromkeys(unused.split(), 0)}
+    sizes = {"MemTotal": total, "MemFree": free, "MemAvailable": free, **dict.fromkeys(unused.split(), 0)}
     return "".join(f"{name + ':':<16}{size:>8} kB\n" for name, size in sizes.items())
 
 
@@ -206,6 +209,8 @@ def _mounts(kernel: "LinuxKernel") -> Iterator[tuple[str, str, str, str]]:
     """Yield the source, the path, the type and the options of each file system."""
     yield "overlay", "/", "overlay", "rw" if kernel.is_container else "ro"
     yield "proc", "/proc", "proc", "ro"
+    if kernel.memory_use.limit is not None:
+        yield "cgroup", "/sys/fs/cgroup", "cgroup2", "ro"
     for path, kind in kernel.mount_points.items():
         yield "/dev/sda" if kind == "ext4" else kind, path, kind, "rw"
 
@@ -262,7 +267,7 @@ def _name_file(process: Process, thread: Thread | None) -> VNode:
 
 
 def _oom_score_file(process: Process) -> VNode:
-    """The score has no effect, because memory never runs out. A negative one needs a privilege."""
+    """The score matters only to the fault `oom`. A negative one needs a privilege."""
 
     def text() -> str:
         return f"{process.threads[0].settings.get('oom score', 0) if process.threads else 0}\n"
@@ -302,12 +307,20 @@ def _process(process: Process, thread: Thread | None = None) -> Tree:
         "root": Link("/"),
         "smaps": lambda: "".join(line + _usage(size) for line, size in _maps(process)),
         "stat": partial(_stat, process, thread),
-        "statm": f"{_VIRTUAL_BYTES // PAGE} {identity.RESIDENT_BYTES // PAGE} 0 0 0 0 0\n",
+        "statm": lambda: f"{_virtual_bytes(process) // PAGE} {_resident_bytes(process) // PAGE} 0 0 0 0 0\n",
         "status": partial(_status, process, thread),
     }
     if thread is None:
         entries["task"] = lambda: {str(one.tid): partial(_process, process, one) for one in process.threads}
     return entries
+
+
+def _resident_bytes(process: Process) -> int:
+    return process.kernel.memory_use.resident_bytes(process)
+
+
+def _virtual_bytes(process: Process) -> int:
+    return max(_VIRTUAL_BYTES, _resident_bytes(process))
 
 
 def _representative(process: Process, thread: Thread | None) -> Thread | None:
@@ -342,8 +355,8 @@ def _stat(process: Process, thread: Thread | None) -> str:
         19: nice,
         20: len(process.threads),
         22: process.started_ns // CLOCK_TICK,
-        23: _VIRTUAL_BYTES,
-        24: identity.RESIDENT_BYTES // PAGE,
+        23: _virtual_bytes(process),
+        24: _resident_bytes(process) // PAGE,
     }
     return " ".join(str(fields.get(number, 0)) for number in range(1, _STAT_FIELDS + 1)) + "\n"
 
@@ -375,8 +388,8 @@ def _status(process: Process, thread: Thread | None) -> str:
         "Uid": "\t".join(map(str, own.user)),
         "Gid": "\t".join(map(str, own.group)),
         "Groups": "".join(f"{group} " for group in own.groups),
-        **dict.fromkeys(("VmPeak", "VmSize"), f"{_VIRTUAL_BYTES >> 10} kB"),
-        **dict.fromkeys(("VmHWM", "VmRSS"), f"{identity.RESIDENT_BYTES >> 10} kB"),
+        **dict.fromkeys(("VmPeak", "VmSize"), f"{_virtual_bytes(process) >> 10} kB"),
+        **dict.fromkeys(("VmHWM", "VmRSS"), f"{_resident_bytes(process) >> 10} kB"),
         "VmSwap": "0 kB",
         "Threads": len(process.threads),
         **{name: f"{bits:016x}" for name, bits in sets.items()},
