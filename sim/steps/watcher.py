@@ -19,10 +19,12 @@ StepKind = Literal["request", "reply", "file", "message", "write"]
 """Real programs have the first three. A model sends a `message`, and completes a `write` to its disk."""
 
 NAME_MAX: Final = 80
-_TEXT_MAX = 400
+_TEXT_MAX, _HEAD_BYTES_MAX = 400, 4_096
 _WORD = re.compile(rb"(?<![A-Za-z0-9])[A-Za-z_]{3,}(?![A-Za-z0-9])")
 _STATUS_LINE = re.compile(rb"HTTP/1\.\d ([2-5]\d\d)")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
+_REPEATABLE = re.compile(r"(GET|HEAD|OPTIONS|PUT|DELETE) |.* \([\w-]*idempotency-key: ")
+_EVENT_STREAM = re.compile(rb"(?im)^content-type: *(text/event-stream|application/(x-ndjson|jsonl))")
 _SQL_CHANGE = re.compile(r"(?i)\b(insert\s+into|update|delete\s+from)\s+(?!set\b|of\b|skip\b|nowait\b)[\w.\"]+")
 
 
@@ -48,6 +50,8 @@ class Step:
     file: str = ""
     new_file: str = ""
     """The new name, in a rename."""
+    traits: set[Literal["repeatable", "streamed"]] = field(default_factory=set)
+    """Of an HTTP request: whether a proxy may repeat it, and, once that is known, whether events or lines answer it."""
 
 
 @dataclass
@@ -68,14 +72,26 @@ class StepWatcher:
         self.listeners: list[Callable[[Step], None]] = []
         self._world = world
         self._conversations: dict[int, _Conversation] = {}
+        self._decrypted: dict[int, _Conversation] = {}
 
     def __call__(self, node: str, end: ConnectionEnd, data: bytes) -> None:
         if end.peer == node or end.peer not in self._world.nodes or not data:
             return
-        conversation = self._conversations.get(end.connection_id)
+        setting = self._world.setting.programs
+        is_to_stub = setting.decrypts_https and self._world.nodes[end.peer].system in setting.https
+        is_hello = is_to_stub and data.startswith(b"\x16\x03") and end.connection_id not in self._conversations
+        if not is_hello and end.connection_id not in self._world.decrypted_connections:
+            self._observe(self._conversations, node, end, data)
+
+    def on_plain_text(self, node: str, end: ConnectionEnd, data: bytes) -> None:
+        """Take the place of the writes to a connection that the gateway of an `https` stub decrypts."""
+        self._observe(self._decrypted, node, end, data)
+
+    def _observe(self, conversations: dict[int, _Conversation], node: str, end: ConnectionEnd, data: bytes) -> None:
+        conversation = conversations.get(end.connection_id)
         if conversation is None:
             decoder = decoder_for(data) if end.has_connected else Decoder()
-            conversation = self._conversations[end.connection_id] = _Conversation(decoder)
+            conversation = conversations[end.connection_id] = _Conversation(decoder)
         step = (self._request if end.has_connected else self._reply)(conversation, node, end, data)
         if step is not None:
             for listener in self.listeners:
@@ -98,12 +114,16 @@ class StepWatcher:
             self._world.now, "request", node, name[:NAME_MAX].rstrip(), peer=end.peer, text=text, protocol=protocol,
             connection_id=end.connection_id, commits=commits, idempotency_key=commands[0].idempotency_key,
         )  # fmt: skip
+        if protocol == "HTTP" and _REPEATABLE.match(commands[0].text):
+            step.traits.add("repeatable")
         conversation.unanswered.extend(step for command in commands if command.kind)
         return step
 
     def _reply(self, conversation: _Conversation, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
         if conversation.decoder.protocol == "HTTP":  # a body may end only with its connection, so the head is the step
             status = _STATUS_LINE.match(data)
+            if conversation.latest is not None and _EVENT_STREAM.search(data, 0, _HEAD_BYTES_MAX):
+                conversation.latest.traits.add("streamed")
             replies = [Utterance(status[1].decode())] if status else []
         else:
             replies = _decode(conversation, data, is_request=False)
@@ -127,6 +147,7 @@ def watcher_of(world: World) -> StepWatcher:
     watcher = next((observer for observer in world.write_observers if isinstance(observer, StepWatcher)), None)
     if watcher is None:
         world.write_observers.append(watcher := StepWatcher(world))
+        world.plain_text_observers.append(watcher.on_plain_text)
     return watcher
 
 

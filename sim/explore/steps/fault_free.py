@@ -32,6 +32,8 @@ def fault_free(loaded: LoadedScenario, seed: int, rounds: int = 1) -> SeededScen
     data = {key: value for key, value in data.items() if key not in _DROPPED} | {"seed": seed, "faults": stalls}
     if known := loaded.scenario.known:  # a case has none
         data["known"] = [entry.model_dump(mode="json") for entry in known]
+    if loaded.scenario.network.https is None and any(entry.https for entry in loaded.scenario.systems.values()):
+        data["network"] = {**data.get("network", {}), "https": "decrypted"}  # so that these requests are steps
     case, scenario = case_of(loaded, seed).with_data(data), loaded.scenario
     if not (runs_programs(scenario) and scenario.workload):
         return case

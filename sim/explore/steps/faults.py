@@ -14,6 +14,7 @@ from sim.explore.case import YamlMapping
 from sim.explore.steps.listing import Place
 from sim.explore.steps.trials import Outcome
 from sim.faults.awaited import AwaitedCall, AwaitedStep, dump_awaited
+from sim.faults.http import VARIANTS
 from sim.steps.watcher import Step
 from sim.world.disk.calls import FileCall
 from sim.world.quantities import show_exact_ns
@@ -22,6 +23,8 @@ from sim.world.units import MS, SECOND, format_ns
 RANKS: Final = {
     "kill": 0, "lost-reply": 2, "slow-reply": 2, "callee-restart": 3, "power-cut": 3, "lost-request": 4,
     "late-reply": 4, "failing-fsync": 4, "full-disk": 5, "second-restart": 4,
+    "error-after-effect": -1, "short-stream": -1, "rate-limit": 2, "duplicate-request": 2, "broken-response": 3,
+    "unavailable": 3, "stalled-response": 4,
 }  # fmt: skip
 """The names for `--faults`. The search tries a fault of a low rank at all steps before it goes on to a higher rank."""
 FAULTS: Final = tuple(RANKS)
@@ -34,6 +37,16 @@ _CHANGES_NOTHING = re.compile(
     r"|type|p?ttl|smembers|sismember|[lz]range\w*|llen|[sz]card|zscore)\b[^;]*;?$"
 )
 _LABEL_MAX = 60
+_HTTP_PHRASES = {
+    "rate-limit": "{callee} answers {request} and all others with 429 for 1s",
+    "unavailable": "{callee} answers {request} with 503",
+    "error-after-effect": "{callee} handles {request}, but a gateway answers 502",
+    "duplicate-request": "{callee} gets {request} twice",
+    "stalled-response": "the response of {callee} to {request} stalls halfway",
+    "broken-response": "the response of {callee} to {request} breaks halfway",
+    "short-stream": "the stream with which {callee} answers {request} ends early, but cleanly",
+}
+_HTTP_NEEDS = {"duplicate-request": "repeatable", "short-stream": "streamed"}
 
 
 @dataclass(frozen=True)
@@ -120,6 +133,26 @@ class StepFaults:
             yield self._crash("callee-restart", step, callee, "keep", f"restarts after its reply to {label}")
         if callee not in self._spared | self._stores:
             yield self._crash("power-cut", step, callee, "lose-unsynced", f"loses power after its reply to {label}")
+        if request is not None and request.protocol == "HTTP" and callee not in self._stores:
+            yield from self._at_http_exchange(request, step)
+
+    def _at_http_exchange(self, request: Step, reply: Step) -> Iterator[StepFault]:
+        """The servers of one system reach each other without a gateway."""
+        caller, callee, is_client = request.node, reply.node, request.node in self._recorded.clients
+        if not is_client and caller.rpartition("/")[0] == callee.rpartition("/")[0]:
+            return
+        for name, variant in VARIANTS.items():
+            if (is_client and "from" in variant) or (name in _HTTP_NEEDS and _HTTP_NEEDS[name] not in request.traits):
+                continue
+            options = {"nodes": callee, **variant, "from": caller}
+            for_ns = SECOND
+            if name != "rate-limit":
+                options["count"] = 1
+                for_ns += reply.t_ns - request.t_ns
+            if name == "stalled-response":
+                for_ns += max(delay_ns for _, delay_ns in self._delays(caller))
+            phrase = _HTTP_PHRASES[name].format(callee=self._names[callee], request=label_of(request))
+            yield self._after(name, request, {"http": options}, for_ns, phrase)
 
     def _delays(self, caller: str) -> Iterator[tuple[str, int]]:
         """A slow reply outlasts the shortest timeout of any node, and a late one the longest of its caller."""
