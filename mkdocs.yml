@@ -45,6 +45,7 @@ nav:
           - docs/consensus-checks.md
       - Real software:
           - docs/services.md
+          - docs/agents.md
           - docs/programs.md
           - docs/maelstrom.md
           - docs/pipeline.md
@@ -85,6 +86,7 @@ nav:
           - docs/reference/servers.md
           - docs/reference/races.md
           - docs/reference/containers.md
+          - docs/reference/ai.md
           - docs/reference/steps.md
           - docs/reference/crashes.md
           - docs/reference/maelstrom.md

@@ -1,6 +1,6 @@
 """Measures the processor seconds to the first failure of each bug: ``python -m benchmarks.finding [BUG ...]``.
 
-The modes `version-1` and `version-2` sweep under that version's `nemesis: auto`, and `search` takes the strategy
+The modes `version-1` to `version-3` sweep under that version's `nemesis: auto`, and `search` takes the strategy
 `branches`. `fixed` sweeps the version without the bug, beginning with the seed that has failed. Each run is a line of
 `--log`, and a measurement goes on where that ends. `--seconds 0` only prints the table. The mode `steps` applies to
 the findings of `missed.py`, which need `make findings-queues findings-servers findings-raft`.
@@ -17,7 +17,7 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from benchmarks.finding.bugs import BUGS, HELD_OUT, first_seed, install, scenario_of
+from benchmarks.finding.bugs import AI_BUGS, BUGS, HELD_OUT, first_seed, install, scenario_of, version_for
 from benchmarks.finding.missed import MISSED, search_steps
 from benchmarks.finding.processor import ProcessorClock
 from sim.execution.snapshots import Snapshots
@@ -27,7 +27,7 @@ from sim.explore.searching.branches import BranchStrategy
 from sim.explore.workers.worker import RUN_TIMEOUT_S, run_seed
 from sim.scenario.loader import LoadedScenario
 
-MODES = ("version-1", "version-2", "search", "fixed")
+MODES = ("version-1", "version-2", "version-3", "search", "fixed")
 
 
 class Line(NamedTuple):
@@ -74,10 +74,10 @@ def searched(loaded: LoadedScenario, seed: int, snapshots: Snapshots) -> Iterato
 def measure(log: Path, bug: str, mode: str, seconds: float, finds: int) -> None:
     """A short run first fills the caches of disk images and imports, and does not count."""
     lines = read(log, bug, mode)
-    if is_done(lines, mode, seconds, finds):
+    if (version := version_for(bug, mode)) is None or is_done(lines, mode, seconds, finds):
         return
     install(bug)
-    clock, loaded = ProcessorClock(), scenario_of(bug, version=1 if mode == "version-1" else 2, fixed=mode == "fixed")
+    clock, loaded = ProcessorClock(), scenario_of(bug, version=version, fixed=mode == "fixed")
     brief = {"nemesis": None, "count_from": "ready", "duration": "1ms", "settle": "0s", "recovery.required": False}
     run_seed(loaded.with_(brief), 0)
     snapshots = Snapshots()
@@ -86,7 +86,7 @@ def measure(log: Path, bug: str, mode: str, seconds: float, finds: int) -> None:
         for _ in lines:  # a search goes on only by repeating itself
             next(rows)
     else:
-        suspects = [line.seed for line in failures(read(log, bug, "version-2"))] if mode == "fixed" else []
+        suspects = [line.seed for line in failures(read(log, bug, f"version-{version}"))] if mode == "fixed" else []
         seeds = (seed for seed in chain(suspects, count(first_seed(bug))) if all(one.seed != seed for one in lines))
         rows = (run_seed(loaded, seed, snapshots=snapshots) for seed in seeds)
     while not is_done(lines, mode, seconds, finds):
@@ -166,8 +166,9 @@ def main() -> None:
                 in_own_process(measure, options.log, bug, mode, options.seconds, options.finds)
     if missed := [bug for bug in options.bugs if bug in MISSED]:
         print_steps_table(options.log, missed)
-    for title, is_held_out in (("tuned on", False), ("held out", True)):
-        if bugs := [bug for bug in options.bugs if bug in BUGS and (bug in HELD_OUT) == is_held_out]:
+    groups = {"tuned on": BUGS.keys() - HELD_OUT - AI_BUGS.keys(), "held out": HELD_OUT, "AI services": AI_BUGS.keys()}
+    for title, members in groups.items():
+        if bugs := [bug for bug in options.bugs if bug in members]:
             print_table(options.log, title, bugs)
 
 

@@ -48,6 +48,22 @@ def test_each_mistake_is_found(name, option):
     assert SYMPTOMS[option.rpartition("=")[2]] in verdict(result, "verify").detail
 
 
+@pytest.mark.parametrize(
+    ("mistake", "failed"),
+    [
+        ("", []),
+        ("no-key", ["effects-once"]),
+        ("cut-stream", ["agent/verify"]),
+        ("eager-retries", ["token-budget"]),
+        ("one-connection", ["recovery"]),
+    ],
+)
+def test_the_agent_fails_only_with_a_mistake(mistake, failed):
+    options = ("nemesis=null", "duration=9s", "recovery.within=10s")
+    result = run(load(FOLDER / "agent.yaml", (*options, f"systems.agent.parameters.environment.MISTAKE='{mistake}'")))
+    assert ([check.check for check in result.failed], result.verdict) == (failed, "fail" if failed else "pass")
+
+
 @pytest.mark.parametrize("name", REPORTS)
 def test_a_public_report_comes_out_as_its_scenario_says(name):
     scenario = load(FOLDER / f"{name}.yaml")
