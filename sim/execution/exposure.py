@@ -42,9 +42,9 @@ class FaultExposure:
         self._ended = [name for name in jobs if not watch.ran_after(name, first_ns)]
 
     def _nodes_met(self, fault: Fired, span: FaultSpan) -> set[str]:
-        """A `stall` has not tested a node on which no thread stalled, such as one with a single thread."""
+        """A `stall` or an `http` fault has not tested a node on which it never acted."""
         if isinstance(fault.fault, Http):
-            return {name for name in fault.targets if fault.action_counts.get(name)}
+            return fault.acted_on
         met = self._work.nodes_met(span, self._world.now)
         if not isinstance(fault.fault, Stall):
             return met

@@ -153,7 +153,9 @@ class Http(Fault):
             return None
         context.action_counts["http"] = 0
         connection_id = context.connection_id if self.count == 1 else None
-        active = ActiveHttpFault(self, context.id, frozenset(callers), connection_id, context.action_counts)
+        active = ActiveHttpFault(
+            self, context.id, frozenset(callers), connection_id, context.action_counts, context.acted_on
+        )
         context.effect, context.impact = self._describe(), Impact(self._effects())
         gateways = [machines[name].gateway for name in context.targets]
         for gateway in gateways:
@@ -191,7 +193,7 @@ class ActiveHttpFault:
     callers: Collection[str]
     connection_id: int | None
     action_counts: dict[str, int]
-    """The requests on which it has acted: in all under `http`, and by node."""
+    acted_on: set[str]
     on_heal: list[Callable[[], None]] = field(default_factory=list)
 
     def selects(self, caller: str, connection_id: int, method: str, path: str) -> bool:
@@ -205,5 +207,5 @@ class ActiveHttpFault:
         )
 
     def count_action(self, node: str) -> None:
-        for key in ("http", node):
-            self.action_counts[key] = self.action_counts.get(key, 0) + 1
+        self.action_counts["http"] += 1
+        self.acted_on.add(node)
