@@ -141,7 +141,7 @@ def _demangled(name: str) -> str:
         at, parts = 0, []
         name = re.sub(r"(?<=[CMX])s[^\W_]*_|B\w?\w?_", "", name)  # disambiguators, and references to earlier parts
         while length := re.compile(r"(\d+)_?").search(name, at):
-            at = length.end() + int(length[1])
+            at = min(length.end() + int(length[1]), len(name))  # the digits may belong to a constant
             parts.append(name[length.end() : at])
         is_generic = name.startswith("_RI")  # the paths of its arguments follow its own
         return "::".join(filter(None, parts[:4] if is_generic else parts)) or name
@@ -149,7 +149,7 @@ def _demangled(name: str) -> str:
         return name
     at, parts = 2, []
     while part := _MANGLED_PART.match(name, at):
-        at = part.end() + int(part[2] or 0)
+        at = min(part.end() + int(part[2] or 0), len(name))
         parts.append("std" if part[1] else name[part.end() : at])
         if not name.startswith("_ZN") and not part[1]:
             break
