@@ -158,7 +158,7 @@ class Check:
 
     def conclude(self, record: RunRecord) -> Verdict:
         """Return the verdict on the finished run."""
-        raise TypeError(f"{type(self).__name__} decides nothing: it has no conclude({record.end_ns=})")
+        raise TypeError(f"{type(self).__name__} gives no verdict: it has no conclude({record.end_ns=})")
 
     def verdicts(self, record: RunRecord) -> Iterable[Verdict]:
         """Return the verdict of `conclude`. A check of what a program itself declares may return none, or several."""

@@ -243,7 +243,7 @@ class NotedRuns(TypedDict):
 
 
 class SystemExposure(TypedDict):
-    """The number of runs in which a fault met the work of a system, in all and by kind of fault."""
+    """The number of runs in which a fault hit work in progress on a system, in all and by kind of fault."""
 
     system: str
     role: str

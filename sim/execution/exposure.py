@@ -1,4 +1,4 @@
-"""Decides whether the faults of a run have tested its real programs, and which of them met the work of each system."""
+"""Decides whether the faults of a run have tested its real programs, and which hit each system's work in progress."""
 
 from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
@@ -83,24 +83,24 @@ class FaultExposure:
         if len(self._ended) == len(self._roles):
             advice = "with `jobs_start: ready`, as in version 3, or `count_from: boot`, a job runs under the faults"
             if self._scenario.jobs_start == "ready" or self._scenario.count_from == "boot":
-                advice = "let the faults come sooner, or try other seeds"
+                advice = "schedule the faults earlier, or try other seeds"
             yield f"every fault came after {' and '.join(self._ended)} had ended; {advice}"
         elif self._scenario.tests is not None and self._stalls_only_clients():
             if not any(fault.acted_on for fault, _, _ in self._faults):
-                yield "no fault met any work, because no thread of the tests stalled; try other seeds"
+                yield "no fault hit work in progress, because no thread of the tests stalled; try other seeds"
         elif not self._work.has_stimuli and self._scenario.tests is not None:
-            yield "no fault met any work, because the tests exchanged no data with any system"
+            yield "no fault hit work in progress, because the tests exchanged no data with any system"
         elif all(isinstance(fault.fault, Http) and not met for fault, _, met in self._faults):
             yield "no `http` fault acted on any request; check its `path`, and that it lasts until a request comes"
         elif self._all_precede(history):
-            advice = "let them come later, or raise the workload's `rate`"
+            advice = "schedule the faults later, or raise the workload's `rate`"
             if self._scenario.count_from == "boot":
                 advice = "with `count_from: ready`, as in version 3, they wait until all systems are ready"
             first = format_ns(min(op.call_ns for op in history))
             yield f"all faults had ended before the first operation, at {first}; {advice}"
         elif self.has_only_drawn_faults and not any(self._counts(span, met) for _, span, met in self._faults):
             advice = "try other seeds, or give the programs more to do"
-            yield f"no fault met any work: the systems were idle whenever a fault hit them; {advice}"
+            yield f"no fault hit work in progress: the systems were idle whenever a fault hit them; {advice}"
 
     def _stalls_only_clients(self) -> bool:
         """Whether the tests themselves are searched for races, as those of a library are."""

@@ -131,7 +131,7 @@ class Run:
     host_files: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     """What Linux programs have read of the host, in order: the real path for each path on a node."""
     exposure: tuple[Exposure, ...] = field(default=(), repr=False, compare=False)
-    """For a run of real programs, the faults that met the work of each system."""
+    """For a run of real programs, the faults that hit work in progress on each system."""
     is_untested: bool = field(default=False, repr=False, compare=False)
     """Whether the verdict is unknown only because no random fault met any work."""
     verify_start_ns: int | None = field(default=None, repr=False, compare=False)

@@ -349,7 +349,7 @@ class Running:
                 self.world.run_until(end, limit=remaining)
                 return
             remaining, observations = observations, 0
-        raise OutOfEvents(f"{limit} events were not enough: the run stands at {kernel.now} ns of {end} ns")
+        raise OutOfEvents(f"{limit} events were not enough: the run has reached {kernel.now} ns of {end} ns")
 
     def _conclude(self, limit_message: str) -> Run:
         scenario, world, injector = self.scenario, self.world, self._injector

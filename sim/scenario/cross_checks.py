@@ -73,7 +73,7 @@ def _validate_times(scenario: Scenario) -> Iterator[LocatedError]:
     elif scenario.settle >= scenario.duration:
         yield (
             ("settle",),
-            f"{format_ns(scenario.settle)} leaves nothing of the duration, {format_ns(scenario.duration)}",
+            f"{format_ns(scenario.settle)} is not shorter than the duration, {format_ns(scenario.duration)}",
         )
     settle_start = scenario.duration - scenario.settle
     for index, entry in enumerate(scenario.faults):
@@ -150,7 +150,7 @@ def _validate_tests(scenario: Scenario, models: dict[str, Model]) -> Iterator[Lo
         if name is not None and name not in models:
             yield ("tests", key), f"no system named {name!r}{did_you_mean(name, tuple(models))}"
     if set(tests.spare) >= set(models):
-        yield ("tests", "spare"), "this leaves no system for the faults"
+        yield ("tests", "spare"), "this leaves no system that faults can hit"
     if scenario.count_from != "ready":
         yield ("tests",), "tests begin when all systems are ready; write `version: 3` or `count_from: ready`"
     misplaced = (
@@ -348,7 +348,7 @@ def _validate_auto(nemesis: Nemesis) -> Iterator[LocatedError]:
     ]
     if nemesis.auto:
         drawn = (key for key in given if key in ("every", "for", "kinds", "swarm", "aimed", "wide", "stragglers"))
-        yield from ((("nemesis", key), "each seed of `auto` draws this; remove one of the two") for key in drawn)
+        yield from ((("nemesis", key), "`auto` chooses this for each seed; remove one of the two") for key in drawn)
         if not allowed_kinds(nemesis):
             yield ("nemesis", "except"), "no kind of fault is left; remove the nemesis instead"
     else:
@@ -395,7 +395,7 @@ def _validate_choices(scenario: Scenario, nemesis: Nemesis) -> Iterator[LocatedE
     """Validate the values in `nemesis.parameters`, from which each seed picks one per parameter."""
     path = ("nemesis", "parameters")
     if nemesis.parameters and not (nemesis.swarm or nemesis.auto):
-        yield path, "nothing is chosen without 'swarm: true'"
+        yield path, "this has no effect without 'swarm: true'"
     for system, choices in nemesis.parameters.items():
         if system not in scenario.systems:
             yield (*path, system), f"no system named {system!r}{did_you_mean(system, tuple(scenario.systems))}"

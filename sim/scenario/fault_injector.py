@@ -312,7 +312,7 @@ class FaultInjector:
                 reason = self._waiting[planned.id][1]
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
             elif planned.id in self._aiming and not planned.id.startswith("nemesis-"):
-                reason = "it still waited for its `aim` when the faults ended"
+                reason = "it was still waiting for its `aim` when the fault phase ended"
                 self.skipped.append(Skipped(planned.id, type(planned.fault).verb, self._world.now, reason))
         heal_all(
             [

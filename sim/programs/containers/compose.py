@@ -36,7 +36,7 @@ WITHOUT_EFFECT: Final = {
         privileged security_opt stdin_open sysctls tty userns_mode uts""",
     "all nodes share one network, and nothing lies outside it": """dns dns_opt dns_search domainname external_links
         extra_hosts mac_address network_mode networks""",
-    "it concerns only the engine": """annotations attach credential_spec deploy.endpoint_mode deploy.labels deploy.mode
+    "it only affects the engine": """annotations attach credential_spec deploy.endpoint_mode deploy.labels deploy.mode
         deploy.placement deploy.rollback_config deploy.update_config develop isolation label_file labels logging
         pull_policy pull_refresh_after""",
 }
@@ -286,7 +286,7 @@ class Service:
         restart, _, attempts = left.pop("restart", "no").partition(":")
         policy = left.pop("deploy.restart_policy", {"condition": restart})
         if attempts or policy.keys() - {"condition"}:
-            self.unused["the limits of restart"] = "`machines.restart` is the delay, and restarts have no end"
+            self.unused["the limits of restart"] = "`machines.restart` is the delay, and restarts are unlimited"
         probe = self._readiness(given, is_awaited=_HEALTHY in awaited)
         if self._name in self._jobs:
             parameters["job"] = True

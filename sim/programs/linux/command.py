@@ -228,7 +228,7 @@ def _path_problems(command: Command, folders: Sequence[str]) -> Iterator[tuple[s
             if problem := writable_path_problem(path):
                 yield key, problem
             elif above or (key == "tmpfs" and path in command.volumes):
-                yield key, f"{path} lies on the disk already, in the volume {[*above, path][0]}"
+                yield key, f"{path} is already on the disk, in the volume {[*above, path][0]}"
 
 
 def writable_path_problem(path: str, *, in_container: bool = False) -> str:

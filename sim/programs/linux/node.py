@@ -62,7 +62,7 @@ class LinuxNode(Supervised):
         f"it runs in {DATA}, and sees the scenario's folder at {APP}; `depends_on` waits for another system"
     )
     advice_on_exec = (
-        "it must be an x86-64 program, or a script whose #! line names one; `mounts:` shows it more folders"
+        "it must be an x86-64 program, or a script whose #! line names one; `mounts:` makes more folders visible to it"
     )
 
     def __init__(self, command: Command, folders: Sequence[str], expand: Callable[[str, Machine], str]) -> None:
@@ -435,7 +435,7 @@ class LinuxNode(Supervised):
     def on_sync_in_memory(self, path: str) -> None:
         if path.endswith((".lock", ".pid")):  # these are meant to vanish
             return
-        note = f"{self.name} synced {path}, which lies in memory and is lost at every restart; see `volumes`"
+        note = f"{self.name} synced {path}, which is in memory and is lost at every restart; see `volumes`"
         self._node._world.notes.setdefault(f"sync in memory on {self._node.system}", note)
 
     def on_call(self, line: str) -> None:

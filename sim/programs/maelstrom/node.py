@@ -120,7 +120,7 @@ class MaelstromNode(LinuxNode):
         except RecursionError:
             raise self._abort_error(f"it printed {_shown(line)}, nested deeper than the limit of {DEPTH_MAX}") from None
         except msgspec.ValidationError as error:
-            self._reject("output", f"printed {_shown(line)}, which is not a message with src, dest and body ({error})")
+            self._reject("output", f"printed {_shown(line)}, which is no message with src, dest and body ({error})")
             return
         except (msgspec.DecodeError, UnicodeDecodeError):
             self._reject("output", f"printed {_shown(line)}, which is not JSON; a log belongs on standard error")

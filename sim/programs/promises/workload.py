@@ -59,7 +59,9 @@ class WorkloadRunner(Supervised):
                 node._world.notes["hooks"] = f"{self.entry_point}: {found.misspelt}"
             node._world.epilogues[node.system] = verify_on(node, script.timeout_ns) if found.verifies else iter(())
             if found.has_helper_verify:
-                node._world.notes["verify"] = f"{self.entry_point}.verify takes no `history`, so it is no check"
+                node._world.notes["verify"] = (
+                    f"{self.entry_point}.verify takes no `history`, so it is not used as a check"
+                )
         super().on_start()
 
     def _begin_workload(self) -> dict[str, Callable[..., Any]]:

@@ -93,7 +93,9 @@ class PythonNode(WorkloadRunner):
         except ProgramFailed as error:
             raise self._abort_error(str(error)) from None
         if not self._channel.is_filtered:
-            node._world.notes["seccomp"] = "this kernel takes no seccomp filter, so C extensions can change the host"
+            node._world.notes["seccomp"] = (
+                "this kernel does not support seccomp filters, so C extensions can change the host"
+            )
         self._run()
 
     def _hash_seed(self) -> int:

@@ -140,7 +140,7 @@ def test_a_run_that_ends_before_the_final_reads_is_unknown():
     ("script", "sentence"),
     [
         ("echo hello; sleep 99", "printed 'hello', which is not JSON"),
-        ("echo '{\"src\": 1}'; sleep 99", "which is not a message with src, dest and body"),
+        ("echo '{\"src\": 1}'; sleep 99", "which is no message with src, dest and body"),
         ("echo starting >&2; sleep 99", "did not answer init within 10s; its log says: starting"),
         ("printf '{}'; sleep 99", "it printed '{}' without a newline"),
         ("echo oops >&2; exit 3", "exited with status 3; its log says: oops"),
