@@ -79,6 +79,7 @@ nav:
       - docs/reference/parameters.md
       - docs/reference/histories.md
       - docs/reference/pages.md
+      - docs/reference/search.md
       - docs/reference/python.md
       - Real programs:
           - docs/reference/services.md

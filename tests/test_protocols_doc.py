@@ -48,9 +48,9 @@ def listed(heading: str) -> set[str]:
 @pytest.mark.parametrize(
     ("heading", "names"),
     [
-        ("of an actor", public(Actor) | ATTRIBUTES),
-        ("of a disk", public(Disk) - OF_ENGINE),
-        ("of a `Model`", {one.name for one in fields(Model) if not one.name.startswith("_")}),
+        ("`Actor` member", public(Actor) | ATTRIBUTES),
+        ("`Disk` method", public(Disk) - OF_ENGINE),
+        ("`Model` field", {one.name for one in fields(Model) if not one.name.startswith("_")}),
     ],
 )
 def test_each_table_has_every_name_and_no_other(heading: str, names: set[str]) -> None:
