@@ -87,5 +87,5 @@ def test_an_object_without_a_promised_key_does_not_fit() -> None:
 def test_the_page_lists_the_keys_of_every_command() -> None:
     _, _, part = (ROOT / "docs" / "commands.md").read_text().partition("## JSON\n")
     rows = dict(re.findall(r"^\| ([\w-]+) \| (\w+(?: \w+)*) \|$", part, flags=re.M))
-    del rows["verb"]
+    del rows["command"]
     assert rows == {verb: " ".join(kind.__annotations__) for verb, kind in OUTPUTS.items()}
