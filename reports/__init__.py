@@ -12,9 +12,10 @@ __all__ = ["emitted"]
 
 
 def emitted(run: "Run") -> "tuple[Emitted, ...]":
-    """Return the events that the run's actors emitted, in order. The first call may repeat the run.
+    """Return the events that the run's actors emitted, in order. The first call may execute the run again.
 
-    An event of a saved run has its own class if that is imported. Otherwise it has a class of the same name and fields.
+    An event from a saved run is an instance of its original class if that class has been imported. Otherwise it is an
+    instance of a generated class with the same name and fields.
     """
     from reports.recording import SavedRun, recording_of
     from reports.saved_events import with_loaded_classes

@@ -239,9 +239,10 @@ def keep_old_names(module_name: str, /, **new_names: str) -> None:
 
 
 class Renamed:
-    """The old name of a method or attribute. It leads to the member as the class that holds this alias defines it.
+    """An alias for a renamed method or attribute. It resolves to the member of the class that defines the alias.
 
-    So ``super().old()`` reaches the base class, and a subclass that uses the new name for something else does no harm.
+    ``super().old()`` therefore reaches the base class, and the alias still works if a subclass uses the new name for
+    something unrelated.
     """
 
     def __init__(self, new: str) -> None:
@@ -262,7 +263,7 @@ class Renamed:
 
 
 class RenamedAttribute(Renamed):
-    """Like `Renamed`, but an assignment to the old name sets the new one."""
+    """Like ``Renamed``, but an assignment to the old name also works: it sets the attribute with the new name."""
 
     def __set__(self, instance: object, value: object) -> None:
         current = getattr(instance, self.new, _MISSING)
@@ -324,7 +325,7 @@ def _with_subclasses(cls: type) -> Iterator[type]:
 
 
 def keep_old_overrides(cls: type, new_names: Mapping[str, str]) -> None:
-    """Make an override under either name, in `cls` or in a mixin of it, take effect under both."""
+    """Make a method that ``cls`` or its mixins override under the old or the new name take effect under both names."""
     for old, new in new_names.items():
         definers = [base for base in cls.__mro__ if old in vars(base) or new in vars(base)]
         if not definers or (old in vars(definers[0]) and new in vars(definers[0])):
@@ -346,7 +347,7 @@ def keep_old_overrides(cls: type, new_names: Mapping[str, str]) -> None:
 
 
 def adopt_old_overrides(cls: type, /, **new_names: str) -> None:
-    """`keep_old_overrides`, with the names as keywords."""
+    """Like ``keep_old_overrides``, but takes the names as keyword arguments."""
     keep_old_overrides(cls, new_names)
 
 
@@ -510,7 +511,7 @@ def aliases_in(names: Iterable[str]) -> dict[str, str]:
 
 
 class AliasedDict(dict[str, T]):
-    """A dict whose entries can also be found by their old keys. Iteration gives the current keys, which equal both."""
+    """A dict that also accepts old keys. Iteration yields the current keys, which compare equal to their old keys."""
 
     def __init__(self, entries: Mapping[str, T], aliases: Mapping[str, str]) -> None:
         self._aliases = {old: new for old, new in aliases.items() if new in entries and old not in set(entries)}

@@ -267,7 +267,7 @@ class Model:
 
     @property
     def is_program(self) -> bool:
-        """Whether it declares that each node is one real program, with no state in the simulator's process."""
+        """Whether the model declares that each node is one real program, with no state in the simulator's process."""
         return self.runs in ("programs", "python")
 
     @property
@@ -280,7 +280,7 @@ class Model:
         return {**self.roles, **further} if further else self.roles
 
     def with_parameters(self, parameters: Mapping[str, object]) -> "Model":
-        """Return the model with the verbs that it has under a system's `parameters:`."""
+        """Return the model with the workload operations that it supports under a system's ``parameters:``."""
         if self.verbs_of is None:
             return self
         try:

@@ -70,18 +70,20 @@ MemoryLimit = Annotated[Size, AfterValidator(_enough_memory)]
 
 
 class ReadyProbe(Parameters):
-    """A test that runs on the node until it passes: one of the first three keys."""
+    """A readiness probe, which is repeated on the node until it succeeds. Give one of `http`, `command` and `after`."""
 
     http: str = ""
-    """A URL that answers a GET with a status of 2xx or 3xx."""
+    """A URL. The probe succeeds when a GET request to it returns a status of 2xx or 3xx."""
     command: Words = ()
-    """A program with its arguments, which ends with status 0."""
+    """A program with its arguments. The probe succeeds when the program exits with status 0."""
     after: Literal["", "start", "listen"] = ""
-    """No test: the program is ready when it has started, or when it listens on any port that other nodes can reach."""
+    """Do not probe. The program counts as ready once it has started, or once it listens on any port that other nodes
+    can reach.
+    """
     interval: Duration = 0
-    """The pause before each test. By default the pauses begin at 100 ms and grow."""
+    """The delay before each probe. By default the delay starts at 100 ms and increases."""
     timeout: Duration = 10 * SECOND
-    """How long one test may take."""
+    """The time limit for one probe."""
 
     def as_probe(self) -> Probe:
         return Probe(
@@ -90,7 +92,7 @@ class ReadyProbe(Parameters):
 
 
 def _sign_of_readiness(value: object) -> object:
-    """Validate it here, so that a mistake gets one message and not one for each form."""
+    """Validate `ready` here, so that a mistake produces one message instead of one for each accepted form."""
     if isinstance(value, dict) and len(value.keys() & {"http", "command", "after"}) == 1:
         with suppress(ValueError):
             probe = ReadyProbe.model_validate(value)
@@ -123,22 +125,24 @@ Paths = Annotated[
 
 
 class BindEntry(Parameters):
-    """The first content of a path in a container. The short form is `SOURCE:TARGET`, or `SOURCE:TARGET:ro`."""
+    """The initial content of a path in a container. The short form is `SOURCE:TARGET` or `SOURCE:TARGET:ro`."""
 
     target: Annotated[str, AfterValidator(_writable_path)]
     """The path in the container."""
     source: str = ""
-    """A file or folder beside the scenario. The container changes only its own copy."""
+    """A file or directory, relative to the scenario file. The container modifies only its own copy."""
     text: str = ""
-    """A file's text, in place of a source."""
+    """The content of the file, as an alternative to `source`."""
     read_only: bool = False
-    """Whether changes are refused."""
+    """Whether the path is read-only."""
     owner: tuple[Annotated[int, Field(ge=0, lt=1 << 31)], Annotated[int, Field(ge=0, lt=1 << 31)]] | None = None
-    """The ids of the user and the group. By default it belongs to whoever uses it."""
+    """The user id and group id of the owner. By default the path belongs to whichever user accesses it."""
     mode: Annotated[int, Field(ge=0, le=0o7777)] | None = None
-    """Its permissions, such as `0o400`."""
+    """The permission bits, such as `0o400`."""
     from_job: Annotated[str, Field(pattern=r"^([^:]+:/.*)?$")] = ""
-    """`SYSTEM:PATH`, in place of a source: a folder that a container's job has left. `depends_on` must name the job."""
+    """A directory that a container job has produced, written as `SYSTEM:PATH`. This is an alternative to `source`. The
+    job must be listed in `depends_on`.
+    """
 
 
 def _long_bind(value: object) -> object:
@@ -160,12 +164,14 @@ def _pattern(text: str) -> str:
 
 
 class LeaderLines(Parameters):
-    """Regular expressions for lines of a server's output."""
+    """Regular expressions that detect leader changes in the lines of a server's output."""
 
     begins: Annotated[str, Field(min_length=1), AfterValidator(_pattern)]
-    """The server has become the leader."""
+    """Matches the line that a server prints when it becomes the leader."""
     ends: Annotated[str, Field(min_length=1), AfterValidator(_pattern)] = "(?!)"
-    """It has ceased to be the leader. Without this, it leads until it stops or another server begins."""
+    """Matches the line that a server prints when it steps down. Without this pattern, a server counts as the leader
+    until it stops or another server becomes the leader.
+    """
 
 
 def _known_signal(name: str) -> str:
@@ -177,58 +183,77 @@ class Settings(Parameters):
     """The program that runs on each server: `main`, `command` or `container`.
 
     In `arguments` and `environment`, {name}, {index} and {peers} expand to the host name, the server's index and the
-    other servers. `preempt` applies only to `main`, and the parameters from `files` on never do. Those from
-    `entrypoint` on need a `container`, and `image`, `setup` and `mounts` cannot have one.
+    other servers.
+
+    `preempt` applies only to `main`. `files` and the parameters listed after it do not apply to `main`. `entrypoint`
+    and the parameters listed after it require a `container`. `image`, `setup` and `mounts` cannot be used with a
+    `container`.
     """
 
     main: str = ""
     """A Python module, or `module:name` of a function, a coroutine function or an ASGI or WSGI application."""
     command: Words = ()
-    """Any Linux program with its arguments, as a list or one line. No shell reads it."""
+    """Any Linux program with its arguments, as a list or as one line. The line is not interpreted by a shell."""
     container: str = ""
-    """An image, by name or as the path of an OCI layout or of an archive. A `command` then replaces the image's."""
+    """A container image: its name, or the path of an OCI layout or an archive. If `command` is also given, it replaces
+    the image's command.
+    """
     client: str = ""
-    """`module:name` of a Python class with one method for each verb of the workload."""
+    """The client, as `module:name` of a Python class with one method for each operation of the workload."""
     arguments: tuple[Text, ...] = ()
-    """The arguments of `main`, or further ones of `command`."""
+    """The arguments of `main`, or additional arguments of `command`."""
     environment: dict[str, Text] = {}
-    """Further environment variables, which the client gets too, except for paths in a container."""
+    """Additional environment variables. The client receives them too, except for paths in a container."""
     env_file: Annotated[
         tuple[str, ...],
         BeforeValidator(lambda value: [value] if isinstance(value, str) else value),
         AfterValidator(_readable_env_files),
     ] = ()
-    """Files of `NAME=value` lines beside the scenario. `environment` overrides them."""
+    """Files of `NAME=value` lines, relative to the scenario file. Variables in `environment` take precedence."""
     client_as: Literal["main", "command"] = "main"
-    """How the client runs: as a `main`, or more slowly as a `command`, which psycopg and other C code need."""
+    """How the client runs: as a Python program (`main`), or under the simulated Linux kernel (`command`). `command` is
+    slower, but psycopg and other libraries with C code need it.
+    """
     job: bool = False
-    """Whether the program runs once, like a migration. It is retried until it ends with status 0, and is then ready."""
+    """Whether the program runs to completion once, like a database migration. A job is retried until it exits with
+    status 0, and then counts as ready.
+    """
     supervisor: Literal["on-failure", "always", "never"] = "on-failure"
-    """When a program that has exited is started again."""
+    """The restart policy for a program that has exited."""
     names: Literal["journaled", "strict"] = "journaled"
-    """A new file's name is durable after a sync of the file (`journaled`), or only of its directory (`strict`)."""
+    """When the name of a new file becomes durable: after a sync of the file (`journaled`), or only after a sync of its
+    directory (`strict`).
+    """
     preempt: Literal["waits", "calls", "lines"] = "calls"
-    """Where threads switch: where they wait, also at locks, file calls, SQL and sends, or also between lines."""
+    """Where a thread switch can happen. `waits`: only where a thread blocks. `calls`: also at locks, file operations,
+    SQL statements and sends. `lines`: also between lines of Python code.
+    """
     spec: str = ""
     """If given, it must name the data type that the chosen model checks, such as `kv` or `queue`."""
     depends_on: Words = ()
-    """The systems that must have been ready before these servers start."""
+    """The systems that must have become ready before these servers start."""
     files: dict[str, Text] = {}
-    """Names below `/data` or paths in `volumes`, each with its text. They are written after `image` and `setup`."""
+    """Initial files, as a mapping from path to content. A path is relative to `/data`, or lies in one of `volumes`. The
+    files are written after `image` and `setup` have been applied.
+    """
     image: str = ""
-    """A folder beside the scenario. The disk starts as a copy of it, also after a wipe."""
+    """A directory (not a container image), relative to the scenario file. The disk starts as a copy of this directory,
+    and does so again after a wipe.
+    """
     setup: Words = ()
     """A command that prepares the disk before the first start, such as `initdb`."""
     ready: Annotated[int | str | ReadyProbe | None, BeforeValidator(_sign_of_readiness)] = None
-    """What shows that it can take requests: a port, a text that it prints, an `http://` URL, or `{command: ...}`."""
+    """How to detect that the program is ready for requests: a port that it listens on, a text that it prints, an
+    `http://` URL, or `{command: ...}`.
+    """
     volumes: Paths = ()
-    """Further paths that lie on the disk, like `/data`."""
+    """Additional paths that are stored on the simulated disk, like `/data`."""
     tmpfs: Paths = ()
-    """Further paths that are writable in memory, like `/tmp`."""
+    """Additional writable paths that are stored in memory, like `/tmp`."""
     stdin: Text | None = None
-    """The text of its standard input."""
+    """The text that the program reads from standard input."""
     mounts: Words = ()
-    """Further folders of the host that the program may read, at their own paths."""
+    """Additional host directories that the program may read. They appear under the same paths as on the host."""
     cpus: Annotated[int, Field(ge=1, le=64)] = 1
     """The number of processors that the program sees."""
     memory: MemoryLimit | None = None
@@ -238,32 +263,40 @@ class Settings(Parameters):
     leader: Annotated[
         LeaderLines | None, BeforeValidator(lambda value: {"begins": value} if isinstance(value, str) else value)
     ] = None
-    """What a server prints when it wins an election. Faults can then hit `leader`, and a majority must be enough."""
+    """A pattern for the line that a server prints when it wins an election. With it, faults can target `leader`, and
+    the system is expected to work with only a majority of its servers.
+    """
     starts_after: Words = ()
     """The systems that must have started before these servers do. They need not be ready."""
     stop_signal: Annotated[Text, AfterValidator(_known_signal)] = ""
-    """The signal with which a deployment stops it. By default that is the image's, or SIGTERM."""
+    """The signal that a `deploy` fault sends to stop the program.
+    The default is the image's stop signal, or SIGTERM.
+    """
     stop_grace: Duration | None = None
-    """How long a deployment then waits before it kills the program, in place of the fault's own period."""
+    """How long a `deploy` fault waits after the stop signal before it kills the program.
+    Overrides the fault's `grace`.
+    """
     entrypoint: Words | None = None
     """Replaces the image's entrypoint, and drops the image's command."""
     user: Text = ""
     """Replaces the image's user: `NAME`, `ID` or `USER:GROUP`."""
     workdir: str = ""
-    """Replaces the image's working directory, to which the names of `files` are relative."""
+    """Replaces the image's working directory. The paths in `files` are relative to this directory."""
     hostname: Annotated[str, Field(max_length=64)] = ""
-    """The name that the container has for itself."""
+    """The host name that programs inside the container see."""
     binds: tuple[Annotated[BindEntry, BeforeValidator(_long_bind)], ...] = ()
-    """Files and folders of the host, as in `[./site:/srv/site:ro]`."""
+    """Host files and directories to mount in the container, as in `[./site:/srv/site:ro]`."""
     read_only: bool = False
     """Whether only volumes, binds and `tmpfs` are writable."""
     init: bool = False
-    """Whether an init process has the pid 1. Else the program has it, and gets only signals that it handles."""
+    """Whether an init process runs as pid 1. Otherwise the program itself is pid 1, and receives only the signals for
+    which it has installed a handler.
+    """
 
     @field_validator("entrypoint", "user", "workdir", "hostname", "binds", "read_only", "init")
     @classmethod
     def _needs_a_container(cls, value: object, info: ValidationInfo) -> object:
-        """Here, it is reported together with the other keys that were copied from a Compose file."""
+        """Validate this per field, so that the error is reported together with those for other Compose keys."""
         if value and info.data.get("container") == "":
             raise ValueError("this applies only to a program that is given as `container`")
         return value
@@ -389,7 +422,7 @@ def _misplaced(parameters: Settings) -> Iterator[tuple[str, str]]:
 
 
 def _misspelt_hook(client: str) -> str:
-    """The client of a data type may have helpers with such names. In any other, they are meant to be hooks."""
+    """Report a method whose name looks like a misspelt hook. The client of a data type may have such helpers."""
     found = read_client_class(client)
     usual = {verb for model in (MODEL, QUEUE, SET, LISTS, LOCK) for verb in model.verbs}
     if found.may_have_more or not usual.isdisjoint({*found.verbs, *found.assigned}):

@@ -10,9 +10,11 @@ class Settings(ServerSettings):
     """`options` are etcd's flags."""
 
     serializable: bool = False
-    """Whether a member answers reads from its own copy, without a quorum."""
+    """Whether a member serves reads from its local copy, without consulting a quorum."""
     fencing: bool = True
-    """Whether a client that holds the lock writes only if the lock's key still has the revision that it got."""
+    """Whether a lock holder's write succeeds only if the lock's key still has the revision at which the client acquired
+    the lock.
+    """
 
 
 def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:

@@ -14,7 +14,9 @@ _JVM = (
     "-Xms192m -Xmx192m -XX:+UseSerialGC -XX:MetaspaceSize=128m -XX:-UsePerfData -Dlog4j2.level=INFO "
     "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=4 -XX:-UseDynamicNumberOfCompilerThreads"
 )
-"""A small heap, and only the client compiler, for hot methods. Its thread would else make half of all system calls."""
+"""Use a small heap, and only the client JIT compiler, for hot methods. Otherwise the compiler's thread would make half
+of all system calls.
+"""
 _FORMAT = f'printf %s "$0" > /tmp/first; exec "$@" kafka.tools.StorageTool format -c /tmp/first -t {_CLUSTER_ID}'
 
 
@@ -22,15 +24,19 @@ class Settings(ServerSettings):
     """`options` are lines of server.properties. Each key of the workload is a topic with one partition."""
 
     controllers: Annotated[int, Field(ge=0)] = 0
-    """How many of the first servers are controllers and no brokers. With 0, every server is both."""
+    """The number of dedicated controllers. The first servers are the controllers, and the others are brokers. With 0,
+    every server has both roles.
+    """
     jvm_options: str = ""
-    """Further options of `java`, such as `-Xmx1g`."""
+    """Additional options for `java`, such as `-Xmx1g`."""
     acks: Literal[1, "all"] = "all"
-    """Who must have a record before the producer gets its offset: the leader, or all in-sync replicas."""
+    """Which brokers must have a record before it is acknowledged to the producer: the leader, or all
+    in-sync replicas.
+    """
     idempotence: bool = True
-    """Whether brokers recognise a record that the producer sends again. It applies only with `acks: all`."""
+    """Whether brokers deduplicate records that the producer resends. This applies only with `acks: all`."""
     retries: Annotated[int, Field(ge=0)] = 10
-    """How often the producer sends a record again."""
+    """The maximum number of times that the producer resends a record."""
 
 
 def _properties(hosts: Sequence[str], index: int, settings: Settings) -> str:
@@ -70,7 +76,7 @@ def _properties(hosts: Sequence[str], index: int, settings: Settings) -> str:
 
 
 def class_path(home: Path) -> str:
-    """List the jars, because the archive of shared classes holds for only one order of them."""
+    """List the jars explicitly, because the class data sharing archive is valid for only one class path order."""
     return ":".join(sorted(map(str, home.glob("libs/*.jar"))))
 
 

@@ -26,11 +26,11 @@ class Settings(ServerSettings):
     read_concern: Literal["local", "majority", "linearizable"] = "linearizable"
     """The read concern of `get`. In a transaction, `linearizable` stands for `snapshot`."""
     read_preference: Literal["primary", "primaryPreferred", "secondary", "nearest"] = "primary"
-    """The members to which `get` goes."""
+    """The read preference of `get`, which selects the members that serve it."""
 
 
 def _initiate(hosts: Sequence[str]) -> str:
-    """Return the message replSetInitiate, as a format of printf."""
+    """Return the replSetInitiate message, as a format string for printf."""
     try:
         import bson
     except ImportError:

@@ -35,13 +35,13 @@ class Settings(ServerSettings):
     mariadb: bool = False
     """Whether to run MariaDB's programs instead of MySQL's."""
     sql: str = ""
-    """Runs once in the database `app`, before the first start."""
+    """SQL statements that run once in the database `app`, before the first start."""
     migrations: Migrations = ""
-    """A folder beside the scenario. Its SQL files run after `sql`, in the order of their versions."""
+    """A directory of SQL files, relative to the scenario file. The files run after `sql`, in version order."""
     isolation: Literal["read uncommitted", "read committed", "repeatable read", "serializable"] = "serializable"
     """The isolation level of the clients' transactions."""
     replica_reads: bool = False
-    """Whether each client sends `get` to a server of its own, instead of the source."""
+    """Whether each client sends `get` to the server assigned to that client, instead of to the source."""
 
 
 def _flags(options: dict[str, Value]) -> list[str]:

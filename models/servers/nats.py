@@ -9,7 +9,7 @@ from sim.programs import Command
 
 
 class Settings(ServerSettings):
-    """`options` are settings of the server's configuration file. Write `jetstream.sync_interval` for a nested one."""
+    """`options` are settings of the server's configuration file. Nested keys use dots: `jetstream.sync_interval`."""
 
 
 def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:

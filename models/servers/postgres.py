@@ -35,15 +35,23 @@ class Settings(ServerSettings):
     """`options` are lines of postgresql.conf. The first server is the primary, and the others are its standbys."""
 
     sql: str = ""
-    """Runs once in the database `postgres`, before the first start. A blank line after `;` ends a transaction."""
+    """SQL statements that run once in the database `postgres`, before the first start. A blank line after `;` ends a
+    transaction.
+    """
     migrations: Migrations = ""
-    """A folder beside the scenario. Its SQL files run after `sql`, in the order of their versions."""
+    """A directory of SQL files, relative to the scenario file. The files run after `sql`, in version order."""
     failover: bool = False
-    """Whether the second server promotes itself when the primary has missed two probes. The clients follow it."""
+    """Whether the second server promotes itself after the primary has failed two health probes. The clients then switch
+    to the new primary.
+    """
     fence: bool = False
-    """Whether reads wait for the synchronous standby too, so that its promotion silences the old primary."""
+    """Whether reads also wait for the synchronous standby. Once the standby is promoted, the old primary can then no
+    longer answer reads.
+    """
     remove_lock_file: bool = False
-    """Whether each start first removes postmaster.pid. The server refuses to start if a power cut has left it empty."""
+    """Whether postmaster.pid is removed before each start. PostgreSQL refuses to start if a power failure has left that
+    file empty.
+    """
     isolation: Literal["read committed", "repeatable read", "serializable"] = "serializable"
     """The isolation level of the clients' transactions."""
 

@@ -23,7 +23,7 @@ class Settings(ServerSettings):
     confirms: bool = True
     """Whether a publisher waits for the broker's confirmation."""
     auto_ack: bool = False
-    """Whether the broker forgets a message when it sends it, instead of when the consumer acknowledges it."""
+    """Whether the broker deletes a message as soon as it is delivered, instead of when the consumer acknowledges it."""
 
 
 def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:  # noqa: ARG001

@@ -1,4 +1,4 @@
-"""What the recipes share: their common parameters, and the way from a command to a model."""
+"""Code that the recipes share: their common parameters, and the function that turns a command into a model."""
 
 import importlib.util
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -39,13 +39,17 @@ class ServerSettings(Parameters):
     options: dict[str, Annotated[Value, BeforeValidator(_one_value)]] = {}
     """The server's own settings, by name. They override the recipe's."""
     container: str = ""
-    """An image that has the server, such as `postgres:17`. The recipe configures it, and skips its entrypoint."""
+    """A container image that contains the server, such as `postgres:17`. The recipe configures the server, and does not
+    run the image's entrypoint.
+    """
     installation: str = ""
-    """The folder into which the server is installed, or the name of one that `make more-servers` has made."""
+    """The directory in which the server is installed, or the name of an installation created by `make more-servers`."""
     client: str = ""
     """`module:name` of a client class to use instead of the recipe's."""
     client_as: Literal["main", "command"] = "main"
-    """How the client runs: as a `main`, or more slowly as a `command`, which psycopg and other C code need."""
+    """How the client runs: as a Python program (`main`), or under the simulated Linux kernel (`command`). `command` is
+    slower, but psycopg and other libraries with C code need it.
+    """
     cpus: Annotated[int, Field(ge=1, le=64)] = 1
     """The number of processors that the server sees."""
     memory: MemoryLimit | None = None
@@ -60,7 +64,7 @@ _ONLY_IF_SET = {"fence"}  # a further variable would move the stack of a client,
 
 
 def as_text(value: Value, words: tuple[str, str] = ("false", "true")) -> str:
-    """Format an option. YAML may have turned `yes` or `on` into a boolean, so `words` are the server's own."""
+    """Format an option's value. YAML may parse `yes` or `on` as a boolean; `words` are the server's spellings."""
     return words[value] if isinstance(value, bool) else str(value)
 
 

@@ -1,4 +1,4 @@
-"""Redis: one server, or a master with replicas, and if wanted a Sentinel beside each."""
+"""Redis: one server, or a master with replicas, optionally with a Sentinel on each node."""
 
 from collections.abc import Sequence
 
@@ -19,7 +19,9 @@ class Settings(ServerSettings):
     sentinels: bool = False
     """Whether every node also runs a Sentinel, which the clients ask for the master."""
     repair_aof: bool = False
-    """Whether each start first runs `redis-check-aof --fix`. Redis refuses a log in which a power cut left zeros."""
+    """Whether `redis-check-aof --fix` runs before each start. Redis refuses to load an append-only file in which a
+    power failure has left zeros.
+    """
 
 
 def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:

@@ -18,10 +18,11 @@ PERMUTATIONS = 200
 
 
 def accumulation(sweep: Sweep, *, ax: "Axes | None" = None) -> "Axes":
-    """Draw the curve. Raise ValueError unless the sweep ran with `coverage=True`.
+    """Draw how many coverage features were seen after n runs. Raise ValueError if the sweep has no coverage data.
 
-    The line is the exact expectation over all orderings of the runs. The band covers 95% of 200 seeded random
-    orderings. The dashed line is Chao's lower bound on the total number of features.
+    The sweep must have run with `coverage=True`. The line is the exact expectation over all orderings of the runs. The
+    band covers 95% of 200 seeded random orderings. The dashed line is Chao's lower bound on the total number of
+    features.
     """
     import numpy as np
 

@@ -36,8 +36,8 @@ _SERVERS_MAX = 12
 def fault_strip(run: Run, start: WindowBound = None, end: WindowBound = None, *, ax: "Axes | None" = None) -> "Axes":
     """Draw faults as bars, hatched by kind. Letters mark the sides of a partition.
 
-    Faults that had no target appear as crosses in a separate lane. Of more than 12 servers, only those that a fault
-    hit get a lane.
+    Faults that had no target appear as crosses in a separate lane. If there are more than 12 servers, only the servers
+    that a fault hit get a lane.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     fired = active_faults(run, begin_ns, end_ns)

@@ -36,11 +36,12 @@ def space_time(
     run: Run, start: WindowBound = None, end: WindowBound = None, *, kinds: Sequence[str] = (),
     nodes: Sequence[str] = (), ax: "Axes | None" = None,
 ) -> "Axes":  # fmt: skip
-    """Draw the messages under way in a time window, optionally only the given `kinds` between the given `nodes`.
+    """Draw a space-time diagram of the messages in a time window, optionally limited to some ``kinds`` and ``nodes``.
 
-    `nodes` takes names, globs and roles such as ``role:agentflow``. A star marks a Byzantine node's lie.
-    Colour and dashes show the message type. An undelivered message ends in a cross. If there are more than 250
-    messages, only every n-th is drawn, and the caption gives n. The first call repeats the run to record its messages.
+    ``nodes`` takes names, globs and roles such as ``role:agentflow``. A star marks a message that a Byzantine node
+    altered or forged. Colour and dashes show the message type. An undelivered message ends in a cross. If there are
+    more than 250 messages, only every n-th is drawn, and the caption gives n. The first call executes the run again to
+    record its messages.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     frame = messages(run)

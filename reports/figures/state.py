@@ -18,9 +18,9 @@ _LABELS_MAX = 30
 def state(
     run: Run, field: str, start: WindowBound = None, end: WindowBound = None, *, ax: "Axes | None" = None
 ) -> "Axes":
-    """Draw a step line for each node, with a gap while it is down. A field that is no number gets a level per value.
+    """Draw a field's value over time, as one step line per node with a gap while the node is down.
 
-    Raise ValueError if such a field has more than 30 values.
+    A non-numeric field gets one level for each distinct value. Raise ValueError if it has more than 30 values.
     """
     begin_ns, end_ns = time_window_ns(run, start, end)
     frame = frames.state(run, field)

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
 
 
 def output(run: Run) -> "DataFrame":
-    """Return a row for each line, in order of time.
+    """Return a row for each line that the nodes printed, in time order.
 
     Columns:
     - t_ns (int64)

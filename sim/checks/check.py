@@ -49,7 +49,7 @@ class RunRecord:
 
     @cached_property
     def disturbances(self) -> Disturbances:
-        """The faults, for a check that asks what they explain."""
+        """The run's faults, with methods that tell a check whether the faults can explain an anomaly."""
         return Disturbances.of(self.faults, self.end_ns)
 
     def may_have_emitted(self, kinds: tuple[type[Event], ...]) -> bool:
@@ -131,7 +131,7 @@ class Check:
         return cls(*args, **options)
 
     def configure(self, **options: Any) -> None:
-        """Take the options of a listed check that has left its work to this check of the model."""
+        """Receive the options of an entry under `checks:` that delegates its work to this check of the model."""
 
     @property
     def violated(self) -> bool:
@@ -161,7 +161,10 @@ class Check:
         raise TypeError(f"{type(self).__name__} gives no verdict: it has no conclude({record.end_ns=})")
 
     def verdicts(self, record: RunRecord) -> Iterable[Verdict]:
-        """Return the verdict of `conclude`. A check of what a program itself declares may return none, or several."""
+        """Return all verdicts of this check. By default that is the single verdict of `conclude`.
+
+        A check of properties that the program itself declares may return no verdict, or several.
+        """
         return (self.conclude(record),)
 
 

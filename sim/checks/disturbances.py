@@ -17,7 +17,9 @@ Nodes = str | Collection[str]
 
 @dataclass(frozen=True, slots=True)
 class Disturbance:
-    """A fault and the interval in which it acts. That includes the time in which messages that it delayed arrive."""
+    """A fault and the interval in which it has an effect.
+    The interval lasts until all delayed messages have arrived.
+    """
 
     fault: FaultSpan
     impact: Impact
@@ -35,13 +37,18 @@ class Disturbance:
 
     @property
     def has_size(self) -> bool:
-        """Whether the harm is known to end with the interval. The backlog of a slow disk, for one, outlasts it."""
+        """Whether the fault's effect is known to end with the interval.
+        A slow disk's backlog, for example, does not.
+        """
         is_bounded = self.impact.delay_ns_max is not None
         sized = {"paused", "clock", "delay", *(("slow-disk", "duplicate") if is_bounded else ())}
         return sized.issuperset(self.impact.effects)
 
     def exceeds(self, tolerated_ns: int) -> bool:
-        """Return whether it loses state or messages, or holds up one step or moves a clock by more than this."""
+        """Return whether the fault loses state or messages, or causes a delay or clock error above `tolerated_ns`.
+
+        The delay is that of a single step, such as one message or one disk operation.
+        """
         impact, length_ns = self.impact, self.until_ns - self.since_ns
         if self.needs_recovery or not {"paused", "clock", "slow-disk", "delay", "duplicate"}.issuperset(impact.effects):
             return True
@@ -66,7 +73,7 @@ class Disturbance:
 
 
 class Disturbances:
-    """Some of the faults of a run. It is true if it holds any. The methods that select return a new one."""
+    """A subset of a run's faults, which is truthy unless it is empty. Selection methods return a new subset."""
 
     def __init__(self, items: Iterable[Disturbance] = ()) -> None:
         self._items = tuple(items)
@@ -94,7 +101,7 @@ class Disturbances:
         return Disturbances(filter(predicate, self._items))
 
     def on(self, nodes: Nodes) -> "Disturbances":
-        """Select the faults of these nodes' processes, clocks and disks. Faults of their links are left out."""
+        """Select the process, clock and disk faults of these nodes. Faults of their network links are excluded."""
         names = _names(nodes)
         return self.where(lambda item: item.hits_node(names))
 
@@ -113,7 +120,7 @@ class Disturbances:
         return self.where(lambda item: any(effect in item.impact.effects for effect in effects))
 
     def damaging(self, node: str, matters: Callable[[str, int], bool] = lambda _file, _sector: True) -> "Disturbances":
-        """Select the faults that may have destroyed synced data of the node in a (file, sector) that matters."""
+        """Select the faults that may have destroyed the node's synced data where `matters(file, sector)` is true."""
         return (
             self.on(node)
             .causing("damage")
@@ -126,30 +133,33 @@ class Disturbances:
         )
 
     def corrupting(self) -> "Disturbances":
-        """Select the faults that can leave wrong or unreadable bytes on a disk. A wipe or a rollback leaves none."""
+        """Select the faults that can leave corrupt or unreadable bytes on a disk. Wipes and rollbacks are excluded."""
         return self.causing("damage", "failed-sync").where(lambda item: "down" not in item.impact.effects)
 
     def losing(self, node: str, saved_ns: int, missed_ns: int) -> "Disturbances":
-        """Select the faults that can have destroyed what the node had synced by `saved_ns` and lacked at `missed_ns`.
+        """Select the faults that can explain why data that the node had synced by `saved_ns` was gone at `missed_ns`.
 
         Bad sectors and failed syncs count from the start of the run, because they can hide the later records of a log.
-        A wipe or a rollback counts only if it came after the save.
+        A wipe or a rollback counts only if it happened after `saved_ns`.
         """
         faults = self.on(node).during(0, missed_ns)
         return faults.corrupting() | faults.causing("damage").during(saved_ns, missed_ns)
 
     def during(self, since_ns: int, until_ns: int) -> "Disturbances":
-        """Select the faults that act at some time in the interval. For what lasts, such as damage, begin at 0."""
+        """Select the faults that are active at some time in the interval. To include lasting effects, such as disk
+        damage, pass 0 as `since_ns`.
+        """
         return self.where(lambda item: item.since_ns <= until_ns and item.until_ns >= since_ns)
 
     def exceeding(self, tolerated_ns: int) -> "Disturbances":
-        """Leave out the faults that only hold up a step, or move a clock, by at most `tolerated_ns`."""
+        """Exclude the faults whose only effect is a delay or a clock error of at most `tolerated_ns`."""
         return self.where(lambda item: item.exceeds(tolerated_ns))
 
     def with_recovery(self, recovery_ns: int, *, tolerated_ns: int) -> "Disturbances":
-        """Let each fault that exceeds `tolerated_ns` stop all work until `recovery_ns` after its end.
+        """Extend each fault that exceeds `tolerated_ns` by `recovery_ns`, and assume that it stops all progress.
 
-        `tolerated_ns` is what the system absorbs without recovering, such as a part of its election timeout.
+        `tolerated_ns` is the longest disruption that the system absorbs without a recovery, such as a fraction of its
+        election timeout.
         """
         return Disturbances(
             replace(item, until_ns=item.until_ns + recovery_ns, needs_recovery=True)
@@ -159,7 +169,7 @@ class Disturbances:
         )
 
     def until_healed(self) -> "Disturbances":
-        """End each permanent fault when the others heal, for a system that must learn to do without the lost node."""
+        """Treat permanent faults as ending when they are healed, for a system that must adapt to a lost node."""
         return Disturbances(
             replace(item, until_ns=item.fault.until_ns)
             if item.impact.is_permanent and item.fault.until_ns is not None
@@ -173,11 +183,11 @@ class Disturbances:
         return max((item.until_ns for item in self._items), default=0)
 
     def delay_ns(self, since_ns: int, until_ns: int, *, steps: int | None = None) -> int:
-        """Return the most time that work in this interval can have lost to these faults.
+        """Return an upper bound on the delay that these faults can have caused to work in this interval.
 
-        A clock fault costs its error. Any other fault costs the time in which it acts, and overlapping ones count once.
-        If the work has at most `steps` messages or disk operations in sequence, a fault that delays each by a bounded
-        time costs no more than that many such delays.
+        A clock fault contributes its clock error. Any other fault contributes the time for which it is active, and
+        overlapping time is counted once. If the work consists of at most `steps` consecutive messages or disk
+        operations, a fault with a bounded delay per step contributes at most `steps` times that bound.
         """
         bounded_ns, cursor, stopped_ns = 0, since_ns, 0
         for item in self.during(since_ns, until_ns):
@@ -196,7 +206,8 @@ class Disturbances:
     def explain(self, late_ns: int, since_ns: int, until_ns: int) -> bool:
         """Return whether these faults can have made a step in this interval late, or early, by `late_ns`.
 
-        Pauses, clocks and delayed messages explain their size. A fault without a size, such as a crash, explains all.
+        Pauses, clock faults and message delays explain a deviation up to their own magnitude. A fault with an unbounded
+        effect, such as a crash, explains any deviation.
         """
         active = self.during(since_ns, until_ns)
         amount_ns = max(active.delay_ns(since_ns, until_ns), active.timer_error_ns(since_ns, until_ns))
@@ -210,11 +221,11 @@ class Disturbances:
         return max(longest, until_ns - cursor)
 
     def timer_error_ns(self, since_ns: int, until_ns: int) -> int:
-        """Return how far a timer or a monotonic clock can be wrong about the length of this interval."""
+        """Return the largest error with which a timer or a monotonic clock can have measured this interval."""
         return sum(item.drift_ns(since_ns, until_ns) for item in self._items)
 
     def clock_error_ns(self, since_ns: int, until_ns: int) -> int:
-        """Return how far a wall clock can be from true time in this interval. A drift's error stays after it heals."""
+        """Return the largest error of a wall clock in this interval. The error from a drift remains after healing."""
         jumps_ns = sum(abs(item.impact.jump_ns) for item in self.during(since_ns, until_ns))
         return jumps_ns + self.timer_error_ns(0, until_ns)
 

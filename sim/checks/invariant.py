@@ -55,9 +55,10 @@ class Invariant(Check):
         )
 
     def excused(self, explanation: object) -> bool:
-        """Return whether `explanation` is true, and if so count one excused case in the verdict.
+        """Return whether `explanation` is truthy. If it is, count one excused case in the verdict.
 
-        Call this for a case that is otherwise a violation, with an answer from `record.disturbances`.
+        Call this for an anomaly that is a violation unless a fault explains it. Pass the result of a query on
+        `record.disturbances`.
         """
         self._excused_count += bool(explanation)
         return bool(explanation)

@@ -36,7 +36,7 @@ def strict_keys(values: list[object]) -> Sequence[Hashable]:
 
 
 def strict_key_set(values: Collection[object]) -> frozenset[Hashable]:
-    """Return the set of each member's `strict_key`."""
+    """Return a set of the members in which values of different types, such as 1 and True, stay distinct."""
     return frozenset(values if SELF_KEYED_TYPES.issuperset(map(type, values)) else map(strict_key, values))
 
 

@@ -54,7 +54,7 @@ class Verdict:
 
     @property
     def is_text_only(self) -> bool:
-        """Whether only the sentence describes the violation, so that tools must parse it for nodes and times."""
+        """Whether the violation is described only in text, so that tools must parse the text for nodes and times."""
         return not (self.variant or self.evidence or self.involved)
 
     @property

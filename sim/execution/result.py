@@ -154,7 +154,7 @@ class Run:
 
     @property
     def new_failures(self) -> tuple[Verdict, ...]:
-        """Those of `failed` that the scenario does not list under `known`."""
+        """The entries of ``failed`` that the scenario does not list under ``known``."""
         return tuple(check for check in self.failed if not check.known)
 
     @property
@@ -171,16 +171,17 @@ class Run:
         return (*self.inconclusive, *undecided, "no check had anything to judge")[0]
 
     def at(self, place: str | int) -> Any:
-        """Return the `Moment` at a time (``"1.55s"``), record number, event or operation: ``.state["n4"]``.
+        """Return the ``Moment`` at a time (``"1.55s"``), record number, event or operation.
 
-        The run is repeated up to there. Raise ValueError if there is no such place.
+        For example, ``run.at("1.55s").state["n4"]`` is the state of node n4. The run is executed again up to that
+        point. Raise ValueError if the run has no such point.
         """
         return import_module("..explore.debugger.moment", __package__).moment_of(self, place)
 
     def futures(self, seeds: int = 20, times: Sequence[str] = ()) -> Any:
-        """Let `seeds` other seeds take over at each time, and count how often the failure still comes about.
+        """Continue the run with ``seeds`` different seeds from each of ``times``, and count how often it still fails.
 
-        The default is 11 times from the start to the violation. `reports.figures.futures` draws the result.
+        By default, 11 times between the start and the violation are used. ``reports.figures.futures`` draws the result.
         """
         return import_module("..explore.debugger.what_if", __package__).futures_of(self, seeds, times)
 

@@ -62,13 +62,17 @@ class Aim(pydantic.BaseModel):
     anyone: pydantic.StrictBool = False
     """Choose the targets as usual, instead of the server that emitted the event."""
     calls: pydantic.StrictBool = False
-    """Wait for a file call of a real program, instead of an event."""
+    """Wait for a real program to make a file system call, instead of waiting for an event."""
     step: StepName | None = None
-    """Wait for such a step of a real program, instead of an event. With `receive`, the message is still on its way."""
+    """Wait for a real program to perform a step of this kind, instead of waiting for an event. With `receive`, the
+    fault fires while the message is still in flight.
+    """
     nodes: Selector | None = None
-    """The nodes that count. By default all servers do."""
+    """The nodes that can trigger the fault. By default, all servers."""
     outlast: pydantic.StrictBool = False
-    """Heal just after one of the timeouts that other real programs were seen to set, if one is shorter than `for`."""
+    """Make the fault last slightly longer than a timeout that another real program was observed to set, if such a
+    timeout is shorter than `for`.
+    """
 
     @pydantic.model_validator(mode="after")
     def _one_trigger(self) -> "Aim":

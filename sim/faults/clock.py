@@ -24,7 +24,7 @@ class Clock(Fault):
     nodes: Selector = ("random:1",)
     """The nodes to hit."""
     jump: Span | None = None
-    """Step the wall clock by this much, and back at healing. Timers are unaffected."""
+    """Step the wall clock by this amount, and step it back when the fault heals. Timers are unaffected."""
     drift: Drift | None = None
     """Change the speed of the clock and its timers. Overlapping drifts add up."""
     freeze: pydantic.StrictBool = False

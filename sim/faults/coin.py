@@ -24,15 +24,15 @@ class Coin(Fault):
     example: ClassVar[str] = "{weak: 20%}"
 
     weak: Probability | None = None
-    """The probability that each node sees a different number."""
+    """The probability that a coin is weak, which means that each node sees a different value."""
     biased: Probability | None = None
-    """The probability that the lowest bit is 1."""
+    """The probability that the lowest bit of a coin is 1."""
     predictable: pydantic.StrictBool = False
     """The adversary knows each coin before any share is released."""
     scripted: (
         Annotated[tuple[Annotated[int, pydantic.Field(strict=True, ge=0)], ...], pydantic.Field(min_length=1)] | None
     ) = None
-    """Fixed numbers, by round."""
+    """Fixed coin values, by round."""
 
     @pydantic.model_validator(mode="after")
     def _one_kind(self) -> "Coin":

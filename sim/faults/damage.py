@@ -22,7 +22,7 @@ Count = Annotated[int, pydantic.Field(strict=True, ge=0, le=100_000)]
 
 
 class Damage(Fault):
-    """Damage stored data in a way that is drawn from `kinds`.
+    """Damage stored data. The kind of damage is chosen at random from `kinds`.
 
     Healing makes unreadable sectors readable again, but does not repair other damage.
     """
@@ -38,7 +38,9 @@ class Damage(Fault):
     kinds: Annotated[tuple[Kind, ...], pydantic.Field(min_length=1)] = tuple(_KIND_WEIGHTS)
     """rot: bits flip. unreadable: reads fail. misdirected: a write lands in the wrong place."""
     sound: Count | None = None
-    """How many servers of a system keep an intact disk, so that it must not lose data. By default a majority."""
+    """The number of servers per system whose disks are never damaged, so that the system can be expected to lose no
+    data. By default, a majority.
+    """
     sectors: Annotated[int, pydantic.Field(strict=True, ge=1, le=1000)] = 1
     """How many adjacent sectors become unreadable."""
     id_optional_fields: ClassVar[tuple[str, ...]] = ("sectors",)  # part of the fault's generated id only if set

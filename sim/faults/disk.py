@@ -21,7 +21,7 @@ _KINDS = (
 
 
 class Disk(Fault):
-    """Break the disks of nodes in one of these ways.
+    """Inject one of the following disk faults on the selected nodes.
 
     Healing does not restore lost data.
     """
@@ -36,27 +36,27 @@ class Disk(Fault):
     files: str = "*"
     """A glob that selects the files."""
     where: Literal["head", "middle", "tail", "any"] = "any"
-    """The part of a file, for `bit-rot` and `unreadable`."""
+    """The part of the file that `bit-rot` and `unreadable` affect."""
     pages: Literal["clean", "revert", "retain"] = "clean"
-    """Whether the pages that `failing-fsync` left unwritten are marked clean, reverted or retained as dirty."""
+    """What happens to the pages that `failing-fsync` left unwritten: they are marked clean, reverted, or kept dirty."""
     failing_fsync: Count | None = pydantic.Field(None, alias="failing-fsync")
     """This many syncs fail."""
     lying_fsync: pydantic.StrictBool = pydantic.Field(False, alias="lying-fsync")
-    """Syncs succeed while the data is still in the device's cache."""
+    """Syncs report success while the data is still in the device's volatile cache."""
     lost_write: Count | None = pydantic.Field(None, alias="lost-write")
-    """This many synced writes lose a sector."""
+    """The number of synced writes in which one sector is lost."""
     misdirected_write: Count | None = pydantic.Field(None, alias="misdirected-write")
-    """This many synced writes misplace a sector."""
+    """The number of synced writes in which one sector is written to the wrong place."""
     bit_rot: Count | None = pydantic.Field(None, alias="bit-rot")
-    """Up to this many bits of a sector flip."""
+    """Flip up to this many bits in one sector."""
     unreadable: pydantic.StrictBool = False
     """A sector cannot be read until it is rewritten."""
     full: Size | None = None
-    """Only this much space is left."""
+    """Limit the free disk space to this size."""
     slow: Count | None = None
-    """Latencies grow by this factor."""
+    """Multiply the disk's latencies by this factor."""
     stall: Duration | None = None
-    """No operation completes for this long."""
+    """No disk operation completes for this duration."""
     read_only: pydantic.StrictBool = pydantic.Field(False, alias="read-only")
     """All changes fail."""
 

@@ -98,7 +98,7 @@ class FigureStyle(NamedTuple):
 
 
 class Fault(pydantic.BaseModel):
-    """One fault of a scenario. Subclasses with a `verb` are registered by it."""
+    """One fault of a scenario. A subclass that sets `verb` is registered under that name, which is its YAML key."""
 
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid", populate_by_name=True, defer_build=True)
 

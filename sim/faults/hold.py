@@ -40,7 +40,7 @@ class Hold(Fault):
     example: ClassVar[str] = "{from: random:1, to: others, count: 1}"
 
     messages: Types = ()
-    """The types to hold; for calls, that of the request or the reply. By default all."""
+    """The message types to hold. For an RPC, give the type of the request or of the reply. By default, all types."""
     source: Selector = pydantic.Field(("servers",), alias="from")
     """The senders."""
     target: Selector = pydantic.Field(("all",), alias="to")
@@ -48,15 +48,17 @@ class Hold(Fault):
     count: Annotated[int, pydantic.Field(strict=True, ge=1, le=1_000_000)] | None = None
     """Hold only this many messages."""
     until: AwaitedField | None = None
-    """Release them at this event: a name, or `{event: BecameLeader, node: n2}`."""
+    """Release the messages when this event is emitted: an event name, or `{event: BecameLeader, node: n2}`."""
     drop: pydantic.StrictBool = False
-    """Lose the messages instead."""
+    """Drop the messages instead of holding them."""
     copy_: pydantic.StrictBool = pydantic.Field(False, alias="copy")
     """Deliver the messages on time, and again after the release."""
     type: Annotated[int, pydantic.Field(strict=True, ge=1, le=100)] | None = None
-    """In place of `messages`: 2 holds the second distinct type that is sent."""
+    """Select the message type by order of first appearance, as an alternative to `messages`. For example, 2 holds the
+    second distinct type that is sent.
+    """
     skip: Annotated[int, pydantic.Field(strict=True, ge=0, le=1_000_000)] = 0
-    """Let this many of the messages pass first."""
+    """Let this many matching messages pass before holding any."""
     id_optional_fields: ClassVar[tuple[str, ...]] = ("copy_", "type", "skip")  # part of the generated id only if set
 
     @pydantic.model_validator(mode="after")

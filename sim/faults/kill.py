@@ -37,10 +37,10 @@ class HasProcesses(Protocol):
 
 
 class Kill(Fault):
-    """Send a signal to one process of each node. The node's other processes go on.
+    """Send a signal to one process on each selected node. The node's other processes keep running.
 
-    A node that does not run a `command` is one process, and takes only KILL. It restarts after `machines.restart`, or
-    when the fault heals.
+    A node that does not run a `command` counts as a single process, and accepts only KILL. Such a node restarts after
+    `machines.restart`, or when the fault heals.
     """
 
     verb: ClassVar[str] = "kill"
@@ -53,18 +53,25 @@ class Kill(Fault):
     nodes: Selector = ("random:1",)
     """The nodes to hit."""
     process: Annotated[str, Field(min_length=1)] = "worker"
-    """`worker` (one without children; the main process only if it is alone), `main`, or a part of a command line.
+    """The process to signal: `worker`, `main`, or a substring of its command line. A worker is a process without
+    children; the main process counts as a worker only if it is the only process.
 
-    The seed chooses among several.
+    If several processes match, the seed chooses one.
     """
     signal: Literal["KILL", "TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "STOP"] = "KILL"
-    """A process that got STOP gets CONT when the fault heals."""
+    """The signal to send. A process that was stopped with STOP receives CONT when the fault heals."""
     printed: Annotated[str, Field(min_length=1)] | None = None
-    """In place of `process`: the one that last printed this text. Random `nodes` mean the node on which it runs."""
+    """Signal the process that most recently printed this text, as an alternative to `process`. A random selector in
+    `nodes` then selects the node on which that process runs.
+    """
     latest: StrictBool = False
-    """In place of `process`: the one that ran last, such as the one whose call or step has triggered the fault."""
+    """Signal the process that ran most recently, as an alternative to `process`. This is, for example, the process
+    whose system call or step triggered the fault.
+    """
     spare_main: StrictBool = False
-    """Never choose the main process, so that the program itself must cope. A node without another is skipped."""
+    """Never signal the main process, so that the program itself must handle the loss of a child. A node that has no
+    other process is skipped.
+    """
     id_optional_fields: ClassVar[tuple[str, ...]] = ("printed", "latest", "spare_main")
 
     @model_validator(mode="after")

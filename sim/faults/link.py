@@ -20,7 +20,7 @@ _TOP_QUANTILE = 2**32 - 1
 
 
 class Link(Fault):
-    """Degrade links, both ways unless `both: false`."""
+    """Degrade network links. Both directions are affected, unless `both` is false."""
 
     verb: ClassVar[str] = "link"
     figure_style = FigureStyle(colour="#E69F00", hatch="...")
@@ -35,7 +35,7 @@ class Link(Fault):
     both: pydantic.StrictBool = True
     """Degrade the opposite direction too."""
     latency: LatencyField | None = None
-    """A duration, range or distribution that is added to each message."""
+    """The extra latency of each message: a duration, a range or a distribution."""
     loss: Probability = 0
     """The probability that a message is lost."""
     duplicate: Probability = 0
@@ -47,9 +47,9 @@ class Link(Fault):
     corrupt: Probability = 0
     """The probability that a message is damaged."""
     checksum: pydantic.StrictBool = True
-    """Drop damaged messages. Without it they arrive with a flipped bit."""
+    """Whether corrupted messages are detected and dropped. Otherwise they arrive with a flipped bit."""
     bandwidth: Bandwidth | None = None
-    """What the messages of one direction share."""
+    """The bandwidth limit, which all messages in one direction share."""
     replay: Probability = 0
     """The probability that a message arrives again, `age` later."""
     age: LatencyField = Exponential(10 * SECOND)

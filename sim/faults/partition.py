@@ -28,11 +28,11 @@ class Direction(pydantic.BaseModel):
     source: Selector = pydantic.Field(alias="from")
     """The senders."""
     target: Selector = pydantic.Field(alias="to")
-    """The receivers that they cannot reach."""
+    """The receivers that the senders cannot reach."""
 
 
 class Partition(Fault):
-    """Cut links between nodes, in one of six shapes. Clients reach all servers unless a group names them."""
+    """Partition the network in one of six patterns. Clients can reach all servers unless a group includes them."""
 
     verb: ClassVar[str] = "partition"
     figure_style = FigureStyle(colour="#CC79A7", hatch="///")
@@ -41,13 +41,13 @@ class Partition(Fault):
     example: ClassVar[str] = "{groups: [[leader, random:1], others]}"
 
     groups: tuple[Selector, ...] | None = None
-    """Selectors of groups that cannot reach each other."""
+    """Groups of nodes that cannot reach each other, each given as a selector."""
     isolate: Selector | None = None
     """Cut each of these nodes off from the other servers."""
     halves: pydantic.StrictBool = False
     """Split the servers into two random halves."""
     bridge: Selector | None = None
-    """Split the servers into two halves that both reach this node."""
+    """Split the servers into two halves that cannot reach each other, but can both reach this node."""
     sides: tuple[Selector, Selector] | None = None
     """The halves of a `bridge`. By default they are random."""
     ring: pydantic.StrictBool = False
@@ -55,9 +55,9 @@ class Partition(Fault):
     order: Selector | None = None
     """The nodes around a `ring`. By default the order is random."""
     one_way: Direction | None = pydantic.Field(None, alias="one-way")
-    """Cut only one direction."""
+    """Block messages in one direction only."""
     flapping: Duration | None = None
-    """Turn the cut on and off with this period."""
+    """Turn the partition on and off with this period."""
 
     @pydantic.model_validator(mode="after")
     def _one_shape(self) -> "Partition":

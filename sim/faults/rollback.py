@@ -16,10 +16,10 @@ class _Machine(Protocol):
 
 
 class Rollback(ProgramFault):
-    """Restart real programs with an old disk, as when a backup or the snapshot of a virtual machine is restored.
+    """Restart real programs with an old copy of their disk, as when a backup or a VM snapshot is restored.
 
-    The disk is copied when the fault fires, and the node goes on. When the fault ends, the node loses power and starts
-    from that copy. So it forgets all that it has promised meanwhile.
+    The disk is copied when the fault fires, and the node keeps running. When the fault ends, the node loses power and
+    restarts from the copy. It therefore loses everything that it stored or acknowledged in between.
     """
 
     verb: ClassVar[str] = "rollback"

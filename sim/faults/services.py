@@ -80,9 +80,10 @@ class ProgramFault(Fault):
 
 
 class Deploy(ProgramFault):
-    """Replace real programs as an orchestrator does: SIGTERM, a grace period, and then KILL.
+    """Restart real programs as an orchestrator does: send SIGTERM, wait for a grace period, and then send KILL.
 
-    Each starts again `machines.restart` after its end, whatever its status and its `supervisor`.
+    Each program starts again `machines.restart` after it has exited, regardless of its exit status and its
+    `supervisor`.
     """
 
     verb: ClassVar[str] = "deploy"
@@ -93,7 +94,9 @@ class Deploy(ProgramFault):
     _lacking: ClassVar[str] = "running program"
 
     grace: Duration = 10 * SECOND
-    """The time between the two signals, unless the program has a `stop_grace`. It also ends when the fault heals."""
+    """The time between SIGTERM and KILL, unless the program sets `stop_grace`. The grace period ends early if the fault
+    heals.
+    """
 
     def max_unavailable(self, servers: int) -> int:
         return max_servers_matched(self.nodes, servers)
@@ -123,10 +126,11 @@ class Deploy(ProgramFault):
 
 
 class ConnectionFault(ProgramFault):
-    """Break one TCP connection of each node: the last on which it or another node has written.
+    """Break one TCP connection of each node: the connection that was most recently written to, from either end.
 
-    With `aim: {step: receive}`, that loses a request, or the reply to one that was carried out. If a `request` or a
-    `reply` under `after` triggers the fault, it breaks the connection of that step.
+    With `aim: {step: receive}`, this loses either a request, or the reply to a request that was already executed. If
+    the fault is triggered by a `request` or a `reply` under `after`, it breaks the connection that carries that request
+    or reply.
     """
 
     verb: ClassVar[str] = "connection"
@@ -135,9 +139,8 @@ class ConnectionFault(ProgramFault):
     _lacking: ClassVar[str] = "open connection"
 
     mode: Literal["reset", "silence", "delay"] = "reset"
-    """reset (both ends get ECONNRESET), silence (both ignore its packets until the fault heals), or delay.
-
-    With `delay`, the data that is sent to the node from now on arrives when the fault heals.
+    """How the connection breaks. `reset`: both ends get ECONNRESET. `silence`: both ends ignore the connection's
+    packets until the fault heals. `delay`: data that is sent to the node from now on arrives when the fault heals.
     """
 
     @classmethod
@@ -198,14 +201,16 @@ class _DelayedData:
 
 
 class Dns(ProgramFault):
-    """Make the name server fail the lookups of nodes. Their open connections go on."""
+    """Make DNS lookups fail on the selected nodes. Their open connections are not affected."""
 
     verb: ClassVar[str] = "dns"
     figure_style = FigureStyle(colour="#CC79A7", hatch="**", on_node_lanes=True)
     example: ClassVar[str] = "{nodes: random:1, mode: timeout}"
 
     mode: Literal["no-such-name", "timeout"] = "no-such-name"
-    """no-such-name (it answers NXDOMAIN, as for a container that is gone), or timeout (it does not answer)."""
+    """How lookups fail. `no-such-name`: the name server answers NXDOMAIN, as it does for a removed container.
+    `timeout`: the name server does not answer.
+    """
 
     @classmethod
     def draw(cls, stream: Stream) -> "Dns":

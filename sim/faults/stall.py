@@ -31,21 +31,21 @@ class ListedStall(pydantic.BaseModel):
     model_config = pydantic.ConfigDict(frozen=True, extra="forbid", populate_by_name=True, defer_build=True)
 
     node: str = ""
-    """The thread's node. By default that is each of `nodes`."""
+    """The node that the thread runs on. By default, the stall applies to each node in `nodes`."""
     at: Duration = 0
     """The earliest time of the stall, counted from the start of the fault."""
     thread: Annotated[int, Field(strict=True, ge=1)] | None = None
-    """The thread's id. By default, the first thread that reaches the place stalls."""
+    """The thread's id. By default, the first thread that reaches `place` stalls."""
     place: str
     """A system call, such as `write`, or the file offset of an atomic instruction, such as `libc.so.6+0x8c0d5`."""
     nth: Annotated[int, Field(strict=True, ge=1)] = 1
-    """Stall at the nth time that the thread reaches the place within one instant of the simulation."""
+    """Stall when the thread reaches `place` for the nth time within one instant of simulated time."""
     after: pydantic.StrictBool = False
     """Whether the thread stalls after the atomic instruction, and not before it."""
     for_: Duration = Field(alias="for")
     """The duration of the stall."""
     function: str = ""
-    """The function that the thread was in. It only informs the reader."""
+    """The function that the thread was executing. This is for information only, and does not affect the run."""
 
     @pydantic.field_validator("place")
     @classmethod
@@ -76,10 +76,10 @@ class _Machine(Protocol):
 
 
 class Stall(Fault):
-    """Stop single threads of Linux programs for a moment, at system calls and atomic instructions, to expose races.
+    """Briefly stop individual threads of Linux programs at system calls and atomic instructions, to expose races.
 
-    The other threads run on. The fault lasts across restarts of its nodes. The plan of a run lists each stall under
-    `only`.
+    The other threads keep running. The fault stays active when its nodes restart. The fault plan of a finished run
+    lists each stall under `only`.
     """
 
     verb: ClassVar[str] = "stall"
@@ -89,17 +89,21 @@ class Stall(Fault):
     needs_programs = True
 
     nodes: Selector = ("servers",)
-    """The nodes to hit. Only those that run a `command` or a `container` count."""
+    """The target nodes. Only nodes that run a `command` or a `container` are affected."""
     places: Places | None = None
-    """Where a thread stalls: on its way into system `calls`, at `atomics`, or at `any`. By default the seed chooses."""
+    """Where threads stall: on entry to system calls (`calls`), at atomic instructions (`atomics`), or at both (`any`).
+    By default the seed chooses.
+    """
     longest: Duration | None = None
     """The longest stall. By default the seed chooses 200us, 5ms, 30ms or 1s."""
     share: Probability = 100_000_000
-    """The stalls of a node add up to at most this share of the fault's duration, plus 100ms and one `longest`."""
+    """Limits the total stall time of a node to this fraction of the fault's duration, plus 100ms, plus `longest`."""
     seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] | None = None
-    """Draws the stalls in place of the run's seed, so that one run can be tried with several thread orders."""
+    """A separate seed for choosing the stalls, so that one run can be tried with several thread interleavings. By
+    default the run's seed is used.
+    """
     only: tuple[ListedStall, ...] | None = None
-    """Make exactly these stalls, and draw none."""
+    """Inject exactly these stalls, instead of random ones."""
 
     @pydantic.model_validator(mode="after")
     def _is_consistent(self) -> Self:

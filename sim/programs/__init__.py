@@ -1,12 +1,12 @@
 """Runs unmodified programs as nodes on the simulated network, clock and disk.
 
-`program` creates a model (a system that scenarios can run) from a program. `put` adds a program to a model of your own.
-`put_command` does that for any Linux program, which a `Command` describes. `put_maelstrom_nodes` connects its
-standard input and output with the network, on which each line is a `JsonMessage`.
+`program` creates a model (a system that scenarios can run) from a program. `put` adds a Python program to a model of
+your own, and `put_command` adds any Linux program, described by a `Command`. `put_maelstrom_nodes` adds a program whose
+standard input and output are connected to the network; each line is a `JsonMessage`.
+
 `operation` records a client operation for the checks. `roll_out` is a fault that restarts the servers one by one.
-`Assertions` and `Verify` are the checks of what a service promises, and `client_verbs` finds its operations.
-`put_provider` runs the stand-in for model providers.
-Each name is imported on first use.
+`Assertions` and `Verify` check the properties that a service declares, and `client_verbs` finds the operations of its
+client class. `put_provider` runs a simulated LLM provider. Each name is imported on first use.
 """
 
 import importlib

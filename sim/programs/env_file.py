@@ -14,7 +14,7 @@ _VARIABLE = re.compile(r"\$(?:\$|([A-Za-z_]\w*)|{(\w+)(?:(:?)([-+?])((?:{[^{}]*}
 
 
 def find_env_file(name: str, folders: Sequence[str]) -> str:
-    """Return the path in the first folder that has the file. Raise ValueError if none does."""
+    """Return the file's path in the first of the folders that contains it. Raise ValueError if no folder does."""
     for folder in folders:
         if os.path.isfile(path := os.path.join(folder, name)):
             return path
@@ -22,7 +22,10 @@ def find_env_file(name: str, folders: Sequence[str]) -> str:
 
 
 def read_env_files(names: Sequence[str], folders: Sequence[str], *, has_addresses: bool) -> dict[str, str]:
-    """Return the variables, as texts that no placeholder changes. Raise ValueError with the file and the line."""
+    """Return the variables that the files define, as literal strings in which placeholders are not expanded.
+
+    Raise ValueError, with the file name and line number, if a file is invalid.
+    """
     variables: dict[str, str] = {}
     for name in names:
         _read(name, find_env_file(name, folders), variables)

@@ -47,7 +47,7 @@ def put(
 
     With `strict_names`, a new file survives a power cut only if its directory was synced. `supervisor` is the restart
     policy for a server that exits. `preempt` says where threads can switch: see docs/programs.md. Servers and
-    clients start when the systems in `depends_on` are ready. A `job` is ready when it has ended well. With
+    clients start when the systems in `depends_on` are ready. A `job` is ready once it exits with status 0. With
     `client_as="command"`, the clients run under the simulated Linux kernel.
 
     The system gets the checks `verify`, `assertions` and `recovery`. The model need not list them.
@@ -101,13 +101,12 @@ def put_command(
     client_environment: Mapping[str, str] | None = None,
     client_as: ClientAs = "main",
 ) -> None:
-    """Run a Linux program on every server of a system, and the Python class `client` on every client node.
+    """Run a Linux program on every server of a system, and the Python class ``client`` on every client node.
 
-    A function in place of the command receives the server's index, from 0. The clients start when all servers are
-    ready. They get the environment of the first server's command, without the paths of a container, and
-    `client_environment`. With
-    `client_as="command"` they run under the simulated Linux kernel too, which libraries such as psycopg need. The
-    system gets the same checks as from `put`.
+    The command may also be a function, which receives the server's index (from 0) and returns its command. The clients
+    start when all servers are ready. They receive ``client_environment`` and the environment of the first server's
+    command, except for paths in a container. With ``client_as="command"``, the clients also run under the simulated
+    Linux kernel, which libraries such as psycopg need. The system gets the same checks as with ``put``.
     """
     _declare_programs(system, client)
     commands = [command if isinstance(command, Command) else command(index) for index in range(system.size)]
@@ -199,7 +198,9 @@ class _ClientOfCommand(PythonNode):
 
 
 def leader_by_output(actors: Mapping[str, Actor]) -> list[str]:
-    """The role `leader` for commands with `leader` patterns: the server that has most recently said that it leads."""
+    """Resolve the role ``leader`` for commands with ``leader`` patterns: the server that last reported
+    becoming leader.
+    """
     claims = [
         (since, name) for name, actor in actors.items() if (since := getattr(actor, "leader_since", None)) is not None
     ]

@@ -54,7 +54,9 @@ class FaultContext(Protocol):
 
 
 def roll_out(world: "World", scene: FaultContext) -> Callable[[], None] | None:
-    """Start the rolling restart. Return a function that cancels the remaining restarts, or None if no server runs."""
+    """Start a rolling restart.
+    Return a function that cancels the remaining restarts, or None if no server is running.
+    """
     servers = [node for node in world.nodes.values() if isinstance(node.actor, Supervised) and not node.is_client]
     if not servers:
         return None

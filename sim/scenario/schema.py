@@ -68,7 +68,7 @@ class CostEntry(Section):
 
 
 class SystemEntry(Section):
-    """One system: a model on some servers."""
+    """One system: a model that runs on one or more servers."""
 
     model: str
     """A shipped model such as `raft` or `program`, or your own as `module:NAME`."""
@@ -78,18 +78,22 @@ class SystemEntry(Section):
     The parameters of some models, such as `stack`, imply the number.
     """
     mutant: str | None = None
-    """The name of one of the model's planted bugs, to switch it on."""
+    """The name of a mutant to enable. A mutant is a deliberate bug that the model defines."""
     parameters: dict[str, object] = {}
     """The model's own settings."""
     aliases: HostNames = ()
-    """Further host names under which real programs find its servers."""
+    """Additional host names under which real programs can reach this system's servers."""
     https: HostNames = ()
-    """The outside services for which it is a stub. It gets their names, and a certificate that all nodes trust."""
+    """The host names of external HTTPS services that this system replaces as a stub. The names resolve to this system,
+    and it gets a certificate for them that all nodes trust.
+    """
     role: SystemRole | None = None
-    """What the system is, which decides its random faults. By default it is inferred, as `roles_from` says.
+    """The kind of system, which determines the random faults that it gets. By default the role is inferred; see
+    ``roles_from``.
 
-    A `service` gets kills, deploys and connection resets. A `store` gets power cuts, disk faults and outages. An
-    `external` system, such as a stub, gets only network faults, and keeps its state. A `job` runs to an end.
+    A ``service`` gets process kills, deployments and connection resets. A ``store`` gets power failures, disk faults
+    and outages. An ``external`` system, such as a stub, gets only network faults, and keeps its state. A ``job`` runs
+    to completion.
     """
     cost: CostEntry | None = None
     """How long its real programs compute. Without it, computing takes no virtual time."""
@@ -99,15 +103,17 @@ class ComposeEntry(Section):
     """The Compose project whose services become systems. The short form is the name of its file."""
 
     files: Annotated[Names, Field(min_length=1)]
-    """The Compose files, beside the scenario. Later ones override earlier ones."""
+    """The Compose files, relative to the scenario file. Later files override earlier files."""
     profiles: Names = ()
     """The profiles to enable."""
     without: Names = ()
     """The services to leave out."""
     run: Names = ()
-    """What follows `docker compose run` before `up`, as in `web alembic upgrade head`: one line, or a list of lines.
+    """Commands to run before ``up``, written as the arguments of ``docker compose run``, such as
+    ``web alembic upgrade head``. Give one line, or a list of lines.
 
-    Each becomes a job, `web-run`, `web-run-2` and so on. They run in turn, before all that they do not depend on.
+    Each line becomes a job, named ``web-run``, ``web-run-2`` and so on. The jobs run one after another, and before
+    every service that they do not depend on.
     """
 
     @pydantic.model_validator(mode="before")
@@ -117,14 +123,16 @@ class ComposeEntry(Section):
 
 
 class CommandEntry(Section):
-    """One start of a test command."""
+    """One execution of a test command."""
 
     run: str
     """The command, as `TEMPLATE/FILE`."""
     node: str
     """The node that has it."""
     at: Duration = 0
-    """When a driver or an `anytime_` starts, if the running commands allow that."""
+    """The start time of a driver command or an ``anytime_`` command, provided that the commands already running allow
+    it to start.
+    """
 
 
 def _split_test(line: object) -> object:
@@ -139,30 +147,40 @@ def _split_test(line: object) -> object:
 
 
 class TestsEntry(Section):
-    """Tests in any language: the test templates of Antithesis that the nodes hold, or one `singleton`."""
+    """Tests in any language: the Antithesis test templates that are installed on the nodes, or one ``singleton``
+    command.
+    """
 
     singleton: Annotated[tuple[str, ...], BeforeValidator(_split_test)] = ()
-    """A command, such as a test suite, that runs under faults on a client node of its own. No shell reads it."""
+    """A command, such as a test suite, that runs under faults on a dedicated client node. The command is not
+    interpreted by a shell.
+    """
     system: str | None = None
-    """The system whose image and variables `singleton` has. Without one, it is a program of the host, in /app."""
+    """The system whose image and environment variables ``singleton`` uses. By default, ``singleton`` is a host program
+    that runs in /app.
+    """
     environment: dict[str, Annotated[str, Field(coerce_numbers_to_str=True)]] = {}
-    """Further variables for `singleton`."""
+    """Additional environment variables for ``singleton``."""
     folder: Annotated[str, Field(pattern="^/")] = "/opt/antithesis/test/v1"
-    """The folder of the templates on the nodes."""
+    """The directory on the nodes that contains the test templates."""
     template: str = ""
-    """The template to run. By default each seed draws one."""
+    """The test template to run. By default, each seed chooses a template at random."""
     spare: Names = ()
-    """The systems that only hold tests. Faults treat their nodes as clients."""
+    """The systems that contain only tests. Faults treat the nodes of these systems as clients."""
     wait_for: Literal["setup_complete", "ready"] | None = None
-    """Whether some program must report `setup_complete` before the tests begin. By default, templates wait for that."""
+    """Whether the tests start only after some program has reported ``setup_complete``. By default, test templates wait
+    for that report.
+    """
     parallel: Annotated[int, Field(strict=True, ge=1, le=100)] = 3
-    """How many parallel drivers may run at once, and how many `anytime_` commands."""
+    """The maximum number of parallel drivers that run concurrently. The same limit applies to ``anytime_`` commands."""
     every: Duration = 1 * SECOND
     """The mean time between the starts of two drivers."""
     must_pass: Literal["always", "after-faults"] = "always"
-    """When `singleton` must pass. With `after-faults` it may fail during a fault, and runs again after the last."""
+    """When ``singleton`` is required to pass. With ``after-faults``, it may fail while a fault is active, and it runs
+    again after the last fault.
+    """
     commands: tuple[CommandEntry, ...] | None = None
-    """Commands in place of those that the seed draws. `sim shrink` writes them."""
+    """An explicit list of commands to run instead of randomly chosen commands. ``sim shrink`` writes this list."""
 
     @property
     def awaits_setup(self) -> bool:
@@ -175,7 +193,7 @@ class ZoneLink(Section):
     zones: tuple[str, str]
     """The names of the two zones."""
     latency: LatencyField
-    """The latency between their nodes, in place of the network's."""
+    """The latency between nodes of these two zones. Overrides the network's ``latency``."""
 
 
 class Zones(Section):
@@ -188,12 +206,12 @@ class Zones(Section):
 
 
 class NetworkEntry(Section):
-    """The network's behaviour without faults. It goes on in the settle phase."""
+    """The network's baseline behaviour without faults. It also applies during the settle phase."""
 
     latency: LatencyField = Constant(1 * MS)
-    """The time that a message takes: a duration, a range or a distribution."""
+    """The one-way message latency: a duration, a range or a distribution."""
     loopback: LatencyField = LOOPBACK
-    """The same for a node's messages to itself."""
+    """The latency of a node's messages to itself."""
     loss: Probability = 0
     """The probability that a message is lost."""
     duplicate: Probability = 0
@@ -203,17 +221,19 @@ class NetworkEntry(Section):
     window: Duration = 10 * MS
     """The longest extra delay of a reordered message."""
     corrupt: Probability = 0
-    """The probability that a message is damaged. Its receiver then drops it."""
+    """The probability that a message is corrupted. The receiver drops corrupted messages."""
     bandwidth: Bandwidth | None = None
-    """What each direction of a link carries. By default there is no limit."""
+    """The bandwidth of each link, per direction. By default there is no limit."""
     fifo: pydantic.StrictBool = False
-    """The messages of one direction arrive in the order in which they were sent, each once, as over TCP."""
+    """Whether each link delivers messages in the order in which they were sent and without duplicates, as TCP does."""
     zones: Zones | None = None
     """Groups of nodes, such as data centres, with their own latencies."""
     missing: tuple[tuple[str, str], ...] = ()
     """Pairs of nodes that never have a link between them."""
     sockets: Literal["lenient", "strict"] = "lenient"
-    """With `strict`, a `main` has the network of a `command`: short writes, failing lookups and unreachable hosts."""
+    """With ``strict``, Python programs (``main``) see the same network errors as Linux programs (``command``): short
+    writes, failed DNS lookups and unreachable hosts.
+    """
     https: Literal["opaque", "decrypted"] | None = None
     """Whether the simulator decrypts the requests to `https` stubs, so that faults, costs and records apply to them.
 
@@ -222,62 +242,74 @@ class NetworkEntry(Section):
 
 
 class ClockEntry(Section):
-    """How wrong the clocks of servers are. Each server draws its own error uniformly, with either sign."""
+    """The clock errors of the servers. Each server's error is drawn uniformly, and may be positive or negative."""
 
     offset: Span = 0
-    """The largest offset of a wall clock."""
+    """The maximum offset of a wall clock from true time."""
     drift: Drift = 0
-    """The largest difference in speed."""
+    """The maximum deviation of a clock's rate from true time."""
 
 
 class MachinesEntry(Section):
-    """Disks, clocks, and how soon a supervisor restarts a process that exited by itself."""
+    """The servers' disks and clocks, and the restart delay for a process that exits by itself."""
 
     disk: Literal["nvme-plp", "gp3", "gp2", "consumer-ssd", "network-nvme", "hdd"] = "nvme-plp"
     """The latencies of the disks. "plp" is power-loss protection; gp2 and gp3 are Amazon EBS volume types."""
     filesystem: Literal["ext4", "posix"] | None = None
-    """What a power cut may do to the files of real programs. `posix` allows all that some real file system does.
+    """The file system model, which determines what a power failure may do to the files of real programs. ``posix``
+    allows every outcome that some real file system can produce.
 
-    By default `command:` has `ext4`, and `main:` a simpler disk that counts space in bytes and syncs whole files.
+    By default, ``command:`` uses ``ext4``, and ``main:`` uses a simpler disk that counts space in bytes and syncs whole
+    files.
     """
     commit_interval: Duration | None = None
-    """On ext4, changes of names and sizes become durable within this time. Without it, they take 5 to 30 s."""
+    """The journal commit interval of ext4: changes to file names and sizes become durable within this time. If it is
+    not set, they become durable after 5 to 30 s.
+    """
     clock: ClockEntry = ClockEntry()
-    """The errors of the clocks."""
+    """The offset and drift of the servers' clocks."""
     restart: Duration = 1 * SECOND
-    """How soon a process that exited by itself starts again."""
+    """The delay before a process that exited by itself is restarted."""
 
 
 class PhaseEntry(Section):
-    """A time in which the clients behave otherwise."""
+    """A period in which the clients use a different workload."""
 
     at: Duration
     """When it begins."""
     for_: Duration = Field(alias="for")
     """How long it lasts."""
     reads: pydantic.StrictBool = False
-    """Clients only `get` or `read`, each key in turn."""
+    """Whether the clients only read (``get`` or ``read``) during this period. They read each key in turn."""
     rate: Rate | None = None
-    """The rate, in place of the workload's."""
+    """The operation rate during this period. Overrides the workload's ``rate``."""
 
 
 class RequestsEntry(Section):
     """Recorded HTTP requests, which one client sends in order. The short form is the name of the file."""
 
     file: str
-    """A HAR file, a `.http` file or curl lines, beside the scenario."""
+    """A HAR file, a ``.http`` file or a file of curl commands, relative to the scenario file."""
     port: Annotated[int, Field(strict=True, ge=1, le=65_535)] | None = None
-    """The port of the system. By default it is the recorded one, or the only one on which the system listens."""
+    """The port to send the requests to.
+    The default is the recorded port, or the only port on which the system listens.
+    """
     every: Annotated[Duration, Field(ge=1)] = 2 * SECOND
-    """The time between a reply and the next request, in which background work can finish."""
+    """The delay between a reply and the next request, which lets background work finish."""
     ignore: Names = ()
-    """What is not compared: globs for tables, `TABLE.COLUMN`, Redis keys, or `SYSTEM.POST /path` of a stub."""
+    """Data to exclude from the comparison with the fault-free run. Each glob matches tables, ``TABLE.COLUMN``, Redis
+    keys, or requests to a stub (``SYSTEM.POST /path``).
+    """
     stores: Names = ()
-    """URLs with logins, such as `postgresql://user:password@db/shop`, if the systems' variables do not give them."""
+    """Connection URLs with credentials, such as ``postgresql://user:password@db/shop``. They are needed only if the
+    systems' environment variables do not contain them.
+    """
     quiet: Annotated[Duration, Field(ge=1)] = 30 * SECOND
-    """How long to wait after the recovery before the stores are read. A job that is redelivered later goes unseen."""
+    """How long to wait after recovery before the stores are read. The effect of a job that is redelivered after this
+    time is not detected.
+    """
     within: Duration = 300 * SECOND
-    """How much longer the application may take to repair a difference."""
+    """The additional time that the application is given to repair a difference from the fault-free run."""
 
     @pydantic.model_validator(mode="before")
     @classmethod
@@ -286,34 +318,40 @@ class RequestsEntry(Section):
 
 
 class WorkloadEntry(Section):
-    """The clients of a system, with random operations or with listed ones."""
+    """The clients of a system. They perform random operations, or an explicit list of operations."""
 
     system: str | None = None
-    """The system that the clients use. By default it is the first."""
+    """The system that the clients use. By default, the first system."""
     clients: Annotated[int, Field(strict=True, ge=1, le=10_000)] = 4
-    """The number of clients. Each waits for its answer before it goes on."""
+    """The number of clients. Each client waits for a reply before it starts its next operation."""
     rate: Rate = 50_000
-    """The operations of all clients together, if answers took no time."""
+    """The combined operation rate of all clients. The actual rate is lower, because clients wait for replies."""
     keys: Annotated[int, Field(strict=True, ge=1, le=100_000)] = 3
     """The number of keys: k0, k1, ..."""
     mix: dict[str, Annotated[int, Field(strict=True, ge=0, le=1_000_000)]] = {}
-    """The weight of each verb, such as `{get: 3, put: 1}`. By default all verbs have the same."""
+    """The relative weight of each operation, such as ``{get: 3, put: 1}``. By default, all operations have equal
+    weight.
+    """
     timeout: Duration = 1 * SECOND
     """How long a client waits for an answer."""
     operations: tuple[dict[str, object], ...] | None = None
-    """Operations in place of random ones, such as `[{at: 1s, client: c1, put: [x, v]}]`."""
+    """An explicit list of operations to perform instead of random ones, such as
+    ``[{at: 1s, client: c1, put: [x, v]}]``.
+    """
     requests: RequestsEntry | None = None
-    """Recorded HTTP requests in place of a client class. They bring their own checks, and `timeout` is 60 s."""
+    """Recorded HTTP requests to send instead of using a client class. They add their own checks, and ``timeout`` is
+    then 60 s.
+    """
     until: Duration | None = None
-    """Clients start no operation after this time, so that new requests cannot mask a stuck one."""
+    """Clients start no operation after this time, so that new requests cannot hide a request that is stuck."""
     surge: Annotated[int, Field(strict=True, ge=1, le=1000)] = 1
-    """Multiplies the rate until the settle phase."""
+    """A factor by which ``rate`` is multiplied until the settle phase begins."""
     phases: tuple[PhaseEntry, ...] = ()
-    """Times without writes, or with another rate: `[{at: 5s, for: 2s, reads: true}]`."""
+    """Periods without writes, or with a different rate: ``[{at: 5s, for: 2s, reads: true}]``."""
 
 
 class When(Section):
-    """When a fault fires, and how long it lasts. It needs one of `at`, `every` and `after`."""
+    """When a fault fires, and how long it lasts. Each fault needs one of ``at``, ``every`` and ``after``."""
 
     id: str | None = None
     """The fault's name in outputs, which also seeds its random choices. By default it is a hash of the entry."""
@@ -322,23 +360,29 @@ class When(Section):
     every: Every | None = None
     """Fire at this interval: a duration, a range or a distribution."""
     after: AwaitedField | None = None
-    """Fire when this event is emitted: a name, or `{event: BecameLeader, node: n2}`.
+    """Fire when this event is emitted: an event name, or ``{event: BecameLeader, node: n2}``.
 
-    For a real program it can also be a line, `{output: ready}`, or a file call, `{call: fsync, file: "*.wal", nth: 3}`.
-    It can be a request that it sends, `{request: COMMIT, node: web/n1, to: db/n1}`, or the `reply` to one. The count
-    of calls, requests and replies begins at the time `from`.
+    For a real program, the trigger can also be a line of output, ``{output: ready}``, a file system call,
+    ``{call: fsync, file: "*.wal", nth: 3}``, a request that the program sends,
+    ``{request: COMMIT, node: web/n1, to: db/n1}``, or the ``reply`` to such a request. Calls, requests and replies are
+    counted from the time ``from``.
     """
     for_: DurationRange | None = Field(None, alias="for")
     """Heal after this duration or range. By default the fault lasts until the settle phase."""
     times: Annotated[int, Field(strict=True, ge=1, le=10_000)] | None = None
-    """Fire at most this often. By default that is once with `after`, and without a limit with `every`."""
+    """The maximum number of times that the fault fires. The default is once with ``after``, and unlimited with
+    ``every``.
+    """
     if_none: Literal["skip", "wait", "merge"] = "skip"
-    """What to do if the fault finds no target: `skip` it, or `wait`, and look again every 100 ms or at each `step`.
+    """What to do if the fault finds no target. ``skip`` skips the fault. ``wait`` retries every 100 ms, or at each
+    ``step``.
 
-    `merge` waits too, unless an equal fault is already waiting. The two then count as one.
+    ``merge`` is like ``wait``, but if an identical fault is already waiting, the two are merged into one fault.
     """
     aim: AimField | None = None
-    """From the fault's time on, wait up to this long for some event, and hit the server that emits it."""
+    """Starting at the fault's scheduled time, wait up to this long for any event, and then target the server that
+    emitted the event.
+    """
     id_optional_fields: ClassVar[tuple[str, ...]] = ("aim",)
     """A fault's default id is a hash of its fields. It omits these newer fields if they have their defaults."""
 
@@ -369,47 +413,71 @@ class Nemesis(Section):
     """Random faults. Write `auto`, or give `every` and `kinds`."""
 
     auto: pydantic.StrictBool = False
-    """Each seed draws its own kinds, tempo, duration and load. `also`, `keep`, or `except` alone imply it."""
+    """Each seed chooses its own fault kinds, fault rate, run duration and load. Giving only ``also``, ``keep`` or
+    ``except`` implies ``auto``.
+    """
     except_: tuple[str, ...] = Field((), alias="except")
     """Kinds of fault to leave out, such as `duplicate` or `clock-freeze`."""
     also: tuple[str, ...] = ()
-    """Further kinds for `auto`, such as `wipe` or `bit-rot`."""
+    """Additional fault kinds for ``auto``, such as ``wipe`` or ``bit-rot``."""
     keep: tuple[Literal["duration", "clients", "keys", "mix", "surge", "phases", "boot_seed", "cpus"], ...] = ()
-    """Settings that `auto` leaves as they are written."""
+    """Settings that ``auto`` must not change."""
     episodes: pydantic.StrictBool = False
-    """In most seeds, `auto` plays sequences of faults and load that are known to hurt services and protocols."""
+    """Whether ``auto`` uses, in most seeds, scripted sequences of faults and load that are known to expose bugs in
+    services and protocols.
+    """
     fitted: pydantic.StrictBool = False
-    """The faults of `auto` on real programs wait for a target, and your own models of programs count as programs."""
+    """Whether ``auto`` adapts its faults to real programs. A fault then waits for a target instead of being skipped,
+    and your own models that run programs are treated as real programs.
+    """
     elections: pydantic.StrictBool = False
-    """With `episodes`, clusters of real programs get changes of leader, and in some seeds lose a server for good."""
+    """Whether ``episodes`` force leader changes in clusters of real programs. In some seeds, a cluster also loses one
+    server permanently.
+    """
     requests: pydantic.StrictBool = False
     """`auto` adds `http` faults for services and external systems, and `oom` for systems with a memory limit."""
     at_calls: Probability = 0
-    """The share of the crashes of `auto` that hit a real program right behind a file call, mostly a rare one."""
+    """The fraction of the crashes of ``auto`` that hit a real program immediately after a file system call. Rare calls
+    are preferred.
+    """
     stalls: Probability = 0
-    """The share of seeds in which `auto` also stalls threads of Linux programs. Half as many show two processors."""
+    """The fraction of seeds in which ``auto`` also stalls threads of Linux programs. In half of those seeds, the
+    programs see two CPUs.
+    """
     every: Every = Constant(1 * SECOND)
     """The interval between faults: a duration, a range or a distribution."""
     for_: DurationRange = Field(Range(1 * SECOND, 5 * SECOND), alias="for")
-    """The range of their durations."""
+    """The range of fault durations."""
     kinds: dict[str, Annotated[int, Field(strict=True, ge=1, le=1_000_000)]] = {}
     """The weight of each fault, such as `{crash: 2, partition: 1}`."""
     max_down: MaxDown = None
-    """How many servers may be down or cut off at once. By default a minority, or with `auto` any number."""
+    """The maximum number of servers that may be down or partitioned away at the same time. The default is a minority,
+    or no limit with ``auto``.
+    """
     swarm: pydantic.StrictBool = False
     """Each seed uses a subset of the kinds, its own rate of faults, and its own `parameters`."""
     parameters: dict[str, dict[str, Annotated[list[object], Field(min_length=1)]]] = {}
-    """Values of parameters, from which each seed picks one: `{kv: {snapshot_every: [0, 20, 200]}}`."""
+    """Candidate values for model parameters. Each seed picks one value for each parameter:
+    ``{kv: {snapshot_every: [0, 20, 200]}}``.
+    """
     start: Duration = 0
-    """No fault comes before this time."""
+    """No random fault is injected before this time."""
     aimed: Probability = 0
-    """The share of faults that hit a server right after it emits an event. A second fault follows half of them."""
+    """The fraction of faults that hit a server immediately after it emits an event. Half of these faults are followed
+    by a second fault.
+    """
     wide: pydantic.StrictBool = False
-    """Draw log-uniform durations, rare variants and extreme values. One fault in twelve does not heal early."""
+    """Whether to draw log-uniform durations, rare fault variants and extreme values. One fault in twelve then lasts
+    until the settle phase.
+    """
     stragglers: Probability = 0
-    """The share of seeds in which `straggle` delays single messages, by up to the longest `for`."""
+    """The fraction of seeds in which the ``straggle`` fault delays individual messages, by up to the upper bound of
+    ``for``.
+    """
     choose: dict[str, Annotated[list[object], Field(min_length=1)]] = {}
-    """Values for any path, from which each seed picks one: `{systems.kv.nodes: [2, 3, 5]}`."""
+    """Candidate values for any scenario key, given by its dotted path. Each seed picks one value for each key:
+    ``{systems.kv.nodes: [2, 3, 5]}``.
+    """
 
 
 def expand_nemesis(value: object) -> object:
@@ -433,13 +501,14 @@ class CheckEntry:
 
 
 class Reseed(Section):
-    """After the time `at`, latencies, losses, the order of events and the actors' draws depend on `seed` too.
+    """A change of seed during a run.
 
-    The run is unchanged up to that time. The planned times of faults stay those of the run's own seed.
+    After the time ``at``, latencies, message losses, the order of events and the actors' random numbers also depend on
+    ``seed``. The run is unchanged up to that time. The planned fault times still come from the run's original seed.
     """
 
     at: Duration
-    """The time from which the new seed holds."""
+    """The time at which the new seed takes effect."""
     seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)]
     """The new seed."""
 
@@ -448,28 +517,36 @@ class Limits(Section):
     """Limits at which a run stops with the verdict unknown."""
 
     events: Annotated[int, Field(strict=True, ge=1)] = 5_000_000
-    """The number of events that the simulator may handle."""
+    """The maximum number of events that the simulator processes."""
     start: Duration = 120 * SECOND
     """How long real programs may take to become ready, with `count_from: ready`."""
     verify: Duration = 120 * SECOND
     """How long a client's method `verify` may take."""
     storm: Annotated[int, Field(strict=True, ge=1)] | None = None
-    """How many messages real programs may send within 5 s in which clients begin hardly any operation."""
+    """The maximum number of messages that real programs may send within 5 s while the clients start almost no
+    operations. This limit detects message storms.
+    """
     busy: Duration = 60 * SECOND
-    """How much real processor time a node of a `command` may take for one simulated second without an idle moment."""
+    """The maximum real CPU time that a ``command`` node may use for one simulated second in which it is never idle."""
 
 
 class RecoveryEntry(Section):
-    """Real programs must become ready again, and their operations must succeed again, when all faults are healed."""
+    """The recovery check. After all faults are healed, real programs must become ready and serve operations again."""
 
     required: pydantic.StrictBool = True
-    """Whether to wait for that, and to judge it."""
+    """Whether the run waits for recovery and checks it."""
     within: Duration = 300 * SECOND
-    """How long the run may go on for that beyond its duration. It is at least three timeouts of the workload."""
+    """How long the run may continue beyond its ``duration`` while it waits for recovery. At least three times the
+    workload's ``timeout`` is always allowed.
+    """
     wait: Literal["before-verify", "after-verify"] = "after-verify"
-    """When the run waits. A wait after `verify` shows only if it finds something, and never in the fingerprint."""
+    """Whether the run waits for recovery before or after the client's ``verify``. A wait after ``verify`` is reported
+    only if it finds a problem, and never affects the fingerprint.
+    """
     back_off: pydantic.StrictBool = False
-    """Make a hopeless wait cheap: probes and restarts get ever rarer, and a server that can never start ends it."""
+    """Whether to reduce the cost of waiting for a system that does not recover. Probes and restarts then become less
+    and less frequent, and the wait ends early if a server can never start.
+    """
     with_majority: pydantic.StrictBool = False
     """Require recovery even if a fault keeps servers down, as long as every system has a majority."""
 
@@ -486,7 +563,7 @@ class KnownFailure(Section):
     check: Annotated[str, Field(min_length=1)]
     """The check that fails."""
     failure: str = ""
-    """The assertion, test or error message, exactly as the printed entry has it."""
+    """The assertion, test or error message, exactly as it appears in the printed entry."""
     reason: Annotated[str, Field(coerce_numbers_to_str=True), AfterValidator(_given_reason)]
     """Why the failure is accepted, such as a link to its ticket."""
 
@@ -514,7 +591,9 @@ class Scenario(Section):
     """A validated scenario. Times are in ns, probabilities in parts per billion, and rates per 1,000 s."""
 
     version: Literal[1, 2, 3]
-    """The version of the format. All versions have the same keys, and later ones have better defaults for some."""
+    """The version of the scenario format. All versions accept the same keys, but later versions have better defaults
+    for some keys.
+    """
     name: Annotated[str, Field(pattern=NAME)]
     """The scenario's name in outputs, and its folder below `runs`."""
     about: str = ""
@@ -522,71 +601,88 @@ class Scenario(Section):
     seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] = 1
     """The seed of `sim run`, unless `--seed` gives another."""
     duration: Duration
-    """The simulated time, with the settle phase."""
+    """The simulated duration of the run, including the settle phase."""
     settle: Duration = 0
     """The length of the settle phase: the end of the run, in which all faults are healed."""
     count_from: Literal["boot", "ready"] = "boot"
-    """When the scenario's times begin, and with them faults and clients: at once, or when all real programs are ready.
+    """When the scenario's clock starts, and with it the faults and the clients: immediately (``boot``), or when all
+    real programs are ready (``ready``).
 
-    With `boot`, faults can hit a program during its first start.
+    With ``boot``, faults can hit a program during its first start.
     """
     first_start: Literal["every-run", "once"] = "every-run"
-    """With `once` and `count_from: ready`, containers initialise their volumes and run their jobs before the run.
+    """With ``once`` and ``count_from: ready``, containers initialise their volumes and run their jobs before the run
+    begins.
 
-    No seed affects that first start, and its disks are cached.
+    That first start does not depend on the seed, and the resulting disks are cached.
     """
     date: Annotated[datetime.date, BeforeValidator(_as_date)] = datetime.date(2026, 1, 1)
-    """The day at whose midnight, UTC, real programs boot."""
+    """The date that real programs see. They boot at 00:00 UTC on this day."""
     compose: ComposeEntry | None = None
-    """A Compose file. An entry of `systems` then changes its service, or with a `model` of its own replaces it."""
+    """A Compose file, whose services become systems. An entry under ``systems`` with the name of a service modifies
+    that service, or replaces it if the entry has its own ``model``.
+    """
     systems: Annotated[dict[str, SystemEntry], Field(min_length=1)]
     """The systems by name. They share the network and the faults."""
     roles_from: Literal["dependencies", "software"] = "dependencies"
-    """How the `role` of a system is inferred. Jobs, recipes and a cluster that stands alone are always recognised.
+    """How the ``role`` of a system is inferred. Jobs, server recipes and a cluster that is the only system are
+    recognised in both modes.
 
-    With `dependencies`, any system that another depends on is a store. With `software`, well-known databases and
-    brokers are stores, `https` stubs are external, and all other programs are services.
+    With ``dependencies``, a system is a store if another system depends on it. With ``software``, well-known databases
+    and brokers are stores, ``https`` stubs are external, and all other programs are services.
     """
     jobs_start: Literal["boot", "ready"] = "boot"
-    """When a job starts that no system depends on. With `ready` it starts last, and runs under faults."""
+    """The start time of a job that no system depends on. With ``ready``, such a job starts last and runs while faults
+    are injected.
+    """
     network: NetworkEntry = NetworkEntry()
-    """The network without faults."""
+    """The network's behaviour without faults."""
     lookups: Literal["ordered", "shuffled"] = "ordered"
-    """The order in which real programs get the addresses of a system. Most connect to the first that answers."""
+    """The order in which DNS lookups return a system's addresses to real programs. Most programs connect to the first
+    address that responds.
+    """
     machines: MachinesEntry = MachinesEntry()
     """The disks and clocks of the servers."""
     workload: tuple[WorkloadEntry, ...] = ()
     """The clients: one entry, or a list of them."""
     restarted_clients: Literal["start-over", "resume"] = "start-over"
-    """Whether a client that restarts repeats its listed `operations`, and that of a model its values."""
+    """What a client does after a restart. With ``start-over``, it repeats its listed ``operations``, and a model's
+    client also reuses its generated values. With ``resume``, it repeats no operation or value.
+    """
     tests: TestsEntry | None = None
-    """Commands whose exit statuses and assertions judge the run. `{}` runs the test templates."""
+    """Test commands whose exit statuses and assertions determine the verdict. ``{}`` runs the test templates."""
     faults: Annotated[tuple[FaultEntry, ...], _ALREADY_VALIDATED] = ()
-    """The faults, each with its time."""
+    """The faults to inject, each with its timing."""
     nemesis: Annotated[Nemesis | None, BeforeValidator(expand_nemesis)] = None
-    """Random faults, which the seed draws."""
+    """Random faults, which are generated from the seed."""
     checks: Annotated[tuple[CheckEntry, ...], _ALREADY_VALIDATED] = ()
     """The checks to run, besides those of the models."""
     expect: Expect = "pass"
     """The outcome that gives exit status 0: `pass`, `fail` or `{violates: CHECK}`."""
     known: tuple[KnownFailure, ...] = ()
-    """Failures that do not change the exit status. Any other failure still does."""
+    """Known failures, which do not affect the exit status. Any other failure still does."""
     vary: dict[str, Values] = {}
     """Values by dotted path. A sweep runs every combination: `{network.loss: [0%, 5%]}`."""
     limits: Limits = Limits()
     """Limits at which a run stops with the verdict unknown."""
     recovery: RecoveryEntry = RecoveryEntry()
-    """The check that real programs come back when all faults are healed."""
+    """The check that real programs recover after all faults are healed."""
     accept_refusals: tuple[Annotated[str, Field(min_length=1)], ...] = ()
-    """Calls that the simulator refuses, and whose failure you have judged harmless, such as `[io_setup]`."""
+    """Unsupported system calls whose failure you have judged harmless, such as ``[io_setup]``. Normally, a call that
+    the simulator refuses makes the verdict unknown.
+    """
     stop: Literal["end", "violation"] = "end"
     """Whether to run to the end, or to stop when an invariant is violated."""
     boot_seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] | None = None
-    """The seed until the scenario's times begin. Runs that share it can start from one snapshot."""
+    """The seed for the boot phase, before the scenario's clock starts. Runs with the same boot seed can start from one
+    snapshot.
+    """
     seeds_per_boot: Annotated[int, Field(strict=True, ge=1)] = 1
-    """So many consecutive seeds get one `boot_seed`, if all systems are real programs and `count_from` is `ready`."""
+    """The number of consecutive seeds that share one ``boot_seed``. This applies only if all systems are real programs
+    and ``count_from`` is ``ready``.
+    """
     reseed: tuple[Reseed, ...] = ()
-    """Times from which the run goes on under another seed. The debugger writes them."""
+    """Times at which the run continues with a different seed. The debugger writes these entries."""
 
 
 WHEN_KEYS = tuple(field.alias or name for name, field in When.model_fields.items())

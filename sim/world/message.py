@@ -38,7 +38,7 @@ class Event(msgspec.Struct, frozen=True, array_like=True, tag=True):
     If an event type clears `traced`, only checks that name the type receive its events. They are not in the trace,
     so adding one changes no fingerprint. As evidence, such an event stands for the record that caused it.
 
-    A diagnostic clears `triggers_aim`, so that turning it on moves no aimed fault.
+    A diagnostic event type sets `triggers_aim` to False, so that enabling it does not change when aimed faults fire.
     """
 
     on_demand: ClassVar[bool] = False
@@ -84,7 +84,7 @@ class Emitted(msgspec.Struct, Generic[E], frozen=True, gc=False):
 class Caller(msgspec.Struct, frozen=True, dict=True):
     """Identifies a request for `reply` and `refuse`. Only the request's receiver may reply, and only once.
 
-    `caller.source` is the name of the node that has called.
+    `caller.source` is the name of the node that sent the request.
     """
 
     source: str

@@ -37,7 +37,7 @@ class Step:
 
 @dataclass(frozen=True)
 class Script:
-    """The workload of one client."""
+    """The workload of one client: the source of the steps that it performs."""
 
     client: str
     mix: Mapping[str, int] = field(default_factory=dict)

@@ -1,1 +1,1 @@
-"""The recipes' clients, extended with an administrator's operations. None of these changes what a client reads."""
+"""The recipes' clients, extended with administrative operations that do not change the data that clients read."""

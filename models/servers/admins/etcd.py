@@ -1,4 +1,4 @@
-"""Maintains an etcd cluster."""
+"""Administrative operations for an etcd cluster."""
 
 from typing import Any
 

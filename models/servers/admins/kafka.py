@@ -1,4 +1,4 @@
-"""Maintains the topics of a Kafka cluster."""
+"""Administrative operations for the topics of a Kafka cluster."""
 
 from contextlib import closing
 from typing import Any
@@ -22,6 +22,6 @@ class Client(kafka.Client):
             admin.delete_records({TopicPartition("scratch", 0): offset + 1})
 
     def reconfigure(self, key: str) -> None:
-        """Let a topic begin a new segment every second."""
+        """Configure a topic to start a new segment every second."""
         with self._admin() as admin:
             admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, key, {"segment.ms": "1000"})])

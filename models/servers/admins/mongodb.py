@@ -1,4 +1,4 @@
-"""Maintains a MongoDB replica set."""
+"""Administrative operations for a MongoDB replica set."""
 
 from typing import Any
 

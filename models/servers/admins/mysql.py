@@ -1,4 +1,4 @@
-"""Maintains a MySQL or MariaDB server."""
+"""Administrative operations for a MySQL or MariaDB server."""
 
 from models.servers.clients import mysql
 

@@ -1,4 +1,4 @@
-"""Maintains the JetStream stream."""
+"""Administrative operations for the JetStream stream."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Maintains a PostgreSQL server."""
+"""Administrative operations for a PostgreSQL server."""
 
 from models.servers.clients import postgres
 

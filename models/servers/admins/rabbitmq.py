@@ -1,4 +1,4 @@
-"""Maintains a quorum queue that no other client uses."""
+"""Administrative operations for a quorum queue that no other client uses."""
 
 from models.servers.clients import rabbitmq
 

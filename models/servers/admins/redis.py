@@ -1,4 +1,4 @@
-"""Maintains a Redis server."""
+"""Administrative operations for a Redis server."""
 
 from models.servers.clients import redis
 

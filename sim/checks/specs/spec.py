@@ -124,7 +124,7 @@ class Spec:
         return f"one of {', '.join(self.verbs)}"
 
     def expected_if_write_is_false(self, op: Op) -> str:
-        """Reject a blind write that returned False. Such a write should have been recorded as failed."""
+        """Validate a blind write: it must not return False, because such a write should be recorded as failed."""
         invalid = op.f in self.blind_writes and op.outcome == "ok" and op.result is False
         return "the type fail for an operation without effect" if invalid else ""
 
@@ -145,7 +145,10 @@ class Spec:
         return None
 
     def suspect_excerpts(self, part: Subhistory) -> Iterable[Subhistory]:
-        """Return short excerpts of a part that no fast algorithm has decided. If one fails, the part must fail too."""
+        """Return short excerpts to check first, for a part that no fast algorithm has decided.
+
+        If an excerpt is not linearizable, the whole part must not be linearizable either.
+        """
         return ()
 
     def find_order_flaw(self, part: Subhistory, order: Sequence[int]) -> str:

@@ -61,7 +61,7 @@ def bound_reads(history: History) -> list[BoundedRead]:
 
 
 def judge_counter_bounds(history: History) -> Verdict:
-    """Return the verdict. It is unknown if nothing was read."""
+    """Check that each read of a counter lies within the possible bounds. The verdict is unknown without reads."""
     reads = bound_reads(history)
     findings = [
         Finding(

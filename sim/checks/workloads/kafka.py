@@ -81,7 +81,10 @@ def find_log_anomalies(logs: Logs) -> list[Finding]:
 
 
 def judge_kafka(history: History, *, drained: bool = True) -> Verdict:
-    """Return the verdict. Jepsen assumes that the logs were `drained` at the end, so no record may stay unseen."""
+    """Check a history of Kafka-style logs for lost, duplicated and reordered records.
+
+    With ``drained``, which Jepsen assumes, every log was read to its end, so a record that was never polled is lost.
+    """
     logs = Logs(history)
     anomalies = find_log_anomalies(logs)
     allowed = (_REBALANCE,) if drained else (_REBALANCE, "unseen")

@@ -142,7 +142,7 @@ def _members(read: Op) -> frozenset[Hashable]:
 
 
 def judge_set_full(history: History, *, linearizable: bool = False) -> Verdict:
-    """Return the verdict. It is unknown if no element is stable."""
+    """Check grow-only sets, like Jepsen's set-full checker. The verdict is unknown if no element is stable."""
     if history.verbs.find("remove") >= 0:
         return Verdict(SetFull.name, "unknown", "elements were removed; the check durability allows that", "history")
     analysis = analyse_sets(history)

@@ -80,9 +80,11 @@ def total_queues(history: History) -> QueueTotals:
 
 
 def judge_total_queue(history: History, *, drained: bool = True) -> Verdict:
-    """Return the verdict. Jepsen assumes that the queues were `drained` at the end, so that all that stays is lost.
+    """Check that queues lose no element, like Jepsen's total-queue checker.
 
-    Otherwise an element is lost only if its queue was later found empty, and no dequeue of unknown outcome explains it.
+    With ``drained``, which Jepsen assumes, the queues were emptied at the end, so every element that was never dequeued
+    is lost. Otherwise an element is lost only if its queue was later found empty, and no dequeue with an unknown
+    outcome can have removed it.
     """
     totals = total_queues(history)
     open_dequeues = [op for op in history if op.f in ("dequeue", "drain") and op.outcome == "unknown"]

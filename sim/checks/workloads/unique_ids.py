@@ -15,7 +15,7 @@ VERBS = ("generate",)
 
 
 class UniqueIds(WorkloadCheck):
-    """No two operations `generate` return the same id.
+    """No two ``generate`` operations return the same id.
 
     Example: ``unique-ids``
     """
@@ -39,7 +39,7 @@ def find_duplicate_ids(history: History) -> list[list[Op]]:
 
 
 def judge_unique_ids(history: History) -> Verdict:
-    """Return the verdict. It is unknown if fewer than two ids were generated."""
+    """Check that all generated ids are distinct. The verdict is unknown if fewer than two ids were generated."""
     findings = []
     for first, second, *others in find_duplicate_ids(history):
         got = format_culprit(second, f"got the id {format_short(second.result)}")

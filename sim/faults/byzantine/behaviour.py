@@ -40,15 +40,15 @@ class Behaviour(pydantic.BaseModel):
     """The behaviour's key in YAML."""
 
     types: tuple[str, ...] = ()
-    """The message types to act on. By default all."""
+    """The message types that the behaviour applies to. By default, all types."""
     to: Selector = ("all",)
-    """The receivers to act on."""
+    """The receivers whose messages the behaviour applies to."""
 
     def begin(self, faulty: "ByzantineNode") -> None:
-        """Run when the node becomes Byzantine."""
+        """Called when the node becomes Byzantine."""
 
     def end(self, faulty: "ByzantineNode") -> None:
-        """Run when the fault heals."""
+        """Called when the fault heals."""
 
     def outgoing(self, faulty: "ByzantineNode", to: str, message: Message) -> Outgoing:  # noqa: ARG002
         """Return the (receiver, message) pairs to send instead of `message`."""
@@ -122,7 +122,7 @@ class ByzantineNode:
         return outgoing
 
     def record_lie(self, to: str, sent: Message, original: Message | None = None) -> None:
-        """Let reports show that `sent` is an altered `original`, or a forgery. This changes no run.
+        """Record for reports that `sent` is an altered `original`, or a forgery. This does not affect the run.
 
         A behaviour needs to call this only for a message that it passes to `send`.
         """

@@ -95,7 +95,7 @@ class EmptyCertificate(_Forger):
 
 
 class Forged(_Forger):
-    """Sends invented shares, or a valid certificate for something else that the node received earlier."""
+    """Sends fabricated signature shares, or reuses a valid certificate that the node received for something else."""
 
     verb: ClassVar[str] = "forged"
 

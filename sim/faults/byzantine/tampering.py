@@ -26,9 +26,9 @@ class Equivocate(Behaviour):
     verb: ClassVar[str] = "equivocate"
 
     split: Literal["parity", "halves"] = "halves"
-    """Divide the peers alternately (parity) or into halves."""
+    """How to divide the peers into two sets: alternately (`parity`), or into halves."""
     second: Selector | None = None
-    """The receivers of the altered version, in place of `split`."""
+    """The peers that receive the altered version. Overrides `split`."""
     field: str | None = None
     """The field to change. By default it is random."""
 
@@ -88,7 +88,7 @@ class Mutate(Behaviour):
     chance: Probability = 20 * PERCENT
     """The probability of a change, for each receiver."""
     limit: Count = 50
-    """The most changes in total."""
+    """The maximum total number of changed messages."""
     field: str | None = None
     """The field to change. By default it is random."""
 
@@ -102,12 +102,12 @@ class Mutate(Behaviour):
 
 
 class Replay(Behaviour):
-    """Follows a message with one that the node sent or received earlier."""
+    """After sending a message, also resends an old message that the node sent or received earlier."""
 
     verb: ClassVar[str] = "replay"
 
     chance: Probability = 20 * PERCENT
-    """The probability of that, for each message."""
+    """The probability that a message is followed by a replayed message."""
     instance: Literal["same", "other"] = "same"
     """With `other`, change the old message's field `instance` to another known instance."""
 
@@ -140,7 +140,7 @@ class Flood(Behaviour):
     field: str = "round"
     """The field to set."""
     ahead: Count = 1000
-    """The numbers lie above this."""
+    """The numbers in the extra copies are greater than this value."""
     copies: Count = 20
     """The number of copies."""
 

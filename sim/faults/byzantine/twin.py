@@ -47,7 +47,7 @@ class Twin(Behaviour):
     with_: Selector | None = pydantic.Field(None, alias="with")
     """The peers of the second copy. By default a random half."""
     rounds: tuple[Sides, ...] = ()
-    """The peers of both copies in each step, in place of `with`."""
+    """The peers of both copies in each protocol step, as an alternative to `with`."""
 
     def begin(self, faulty: ByzantineNode) -> None:
         others = [name for name in faulty.context.roster.servers if name != faulty.name]

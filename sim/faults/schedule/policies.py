@@ -70,7 +70,7 @@ class Priority(SchedulingPolicy):
     verb: ClassVar[str] = "priority"
 
     changes: Annotated[int, pydantic.Field(strict=True, ge=0, le=100)] = 3
-    """How often a sender drops to the last rank."""
+    """The number of times that a sender drops to the last rank."""
     apart: Duration = 20 * MS
     """The delay for each rank."""
 
@@ -93,7 +93,7 @@ class Rushing(SchedulingPolicy):
     verb: ClassVar[str] = "rushing"
 
     late: Duration = 20 * MS
-    """The delay between honest nodes."""
+    """The delay of messages between honest nodes."""
 
     def delay(self, scheduler: AdversarialScheduler, pending: PendingMessage) -> int:
         corrupt = scheduler.world.byzantine
@@ -129,7 +129,7 @@ class Isolating(SchedulingPolicy):
     verb: ClassVar[str] = "isolating"
 
     whom: Selector = ("leader",)
-    """The nodes whose traffic is late."""
+    """The nodes whose messages are delayed."""
     late: Duration = 100 * MS
     """The delay."""
 
@@ -176,7 +176,7 @@ class Uneven(SchedulingPolicy):
     verb: ClassVar[str] = "uneven"
 
     share: Probability = 25 * PERCENT
-    """The probability that a type is late for a receiver."""
+    """The probability that a given message type is delayed for a given receiver."""
     late: Duration = 100 * MS
     """The delay."""
 

@@ -39,14 +39,14 @@ class SchedulingPolicy(pydantic.BaseModel):
         return ()
 
     def begin(self, scheduler: "AdversarialScheduler") -> None:
-        """Run when the fault is injected."""
+        """Called when the fault is injected."""
 
     def delay(self, scheduler: "AdversarialScheduler", pending: PendingMessage) -> int | None:
         """Return the delay of a message in ns, or None to hold it."""
         raise TypeError(f"{type(self).__name__} must define delay() to schedule {pending.kind} of {scheduler.id}")
 
     def tick(self, scheduler: "AdversarialScheduler") -> None:
-        """Run every TICK, after the policy has called `scheduler.start_ticking`."""
+        """Called every TICK ns, once the policy has called `scheduler.start_ticking`."""
 
 
 class AdversarialScheduler:

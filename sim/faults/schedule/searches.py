@@ -40,9 +40,9 @@ class Chains(SchedulingPolicy):
     verb: ClassVar[str] = "chains"
 
     changes: Annotated[int, pydantic.Field(strict=True, ge=0, le=100)] = 2
-    """How often a link drops to the last rank."""
+    """The number of times that a link drops to the last rank."""
     moments: Number = 1000
-    """That happens among this many messages."""
+    """The rank changes happen within this many messages from the start."""
     least: Duration = 1 * MS
     """The latency of the first rank."""
     most: Duration = 20 * MS
@@ -73,11 +73,11 @@ class Deviations(SchedulingPolicy):
     verb: ClassVar[str] = "deviations"
 
     messages: tuple[Number, ...] = ()
-    """The numbers of the late messages."""
+    """The sequence numbers of the delayed messages."""
     takes: Duration = 1 * MS
-    """The latency of the others."""
+    """The latency of all other messages."""
     late: Duration = 20 * MS
-    """The latency of the late ones."""
+    """The latency of the delayed messages."""
 
     def delay(self, scheduler: AdversarialScheduler, pending: PendingMessage) -> int:  # noqa: ARG002
         return self.late if scheduler.increment("messages") in self.messages else self.takes

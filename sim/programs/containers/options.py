@@ -15,10 +15,10 @@ _TIMEOUT: Final = 30 * SECOND
 
 
 class Probe(NamedTuple):
-    """A test of readiness, repeated until it passes: a URL that answers a GET with 2xx or 3xx, or a command.
+    """A readiness probe, repeated until it succeeds: a URL that must answer a GET with 2xx or 3xx, or a command.
 
-    `after` is ready without a test: when the program has started, or listens on any port. Without an `interval_ns`,
-    the pauses begin short and grow.
+    With `after`, nothing is probed: the program is ready once it has started, or once it listens on any port. Without
+    `interval_ns`, the delay between probes starts short and increases.
     """
 
     http: str = ""
@@ -29,9 +29,10 @@ class Probe(NamedTuple):
 
 
 class Bind(NamedTuple):
-    """The first content of `target`: the host's file or folder `source`, or a `text`. The host is never changed.
+    """The initial content of the container path `target`: the host file or directory `source`, or the given `text`.
 
-    `from_job`, as `SYSTEM:PATH`, takes it from a folder that a job's container has left instead.
+    The host's files are never modified. Alternatively, `from_job` (written `SYSTEM:PATH`) takes the content from a
+    directory that a container job has produced.
     """
 
     target: str
@@ -45,7 +46,9 @@ class Bind(NamedTuple):
 
 @dataclass(frozen=True)
 class ContainerOptions:
-    """Each empty field, and an `entrypoint` of None, leaves the choice to the image."""
+    """Overrides for a container image's settings.
+    An empty field, or an `entrypoint` of None, keeps the image's value.
+    """
 
     entrypoint: Sequence[str] | None = None
     user: str = ""
@@ -87,7 +90,7 @@ def _has_prefix(command: Sequence[str], prefix: Sequence[str]) -> bool:
 
 
 def signal_number(name: str) -> int:
-    """Read `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Raise ValueError."""
+    """Parse a signal such as `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Raise ValueError if it is invalid."""
     base, _, offset = name.upper().removeprefix("SIG").partition("+")
     number = int(base) if base.isdecimal() else signal.Signals.__members__.get(f"SIG{base}", 0)
     if not (number and (offset or "0").isdecimal() and number + int(offset or 0) < signal.NSIG):

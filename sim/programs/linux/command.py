@@ -43,7 +43,7 @@ _RESERVED_FOLDERS = re.compile(r"/+(|etc|dev|usr|(usr/)?(s?bin|lib|lib64)|(data|
 
 @dataclass(frozen=True)
 class Command:
-    """A Linux program, and what it needs. docs/reference/servers.md describes the fields and their placeholders."""
+    """A Linux program and its configuration. docs/reference/servers.md describes the fields and their placeholders."""
 
     arguments: Sequence[str]
     environment: Mapping[str, str] = field(default_factory=dict)
@@ -81,7 +81,7 @@ class Command:
 
     @property
     def probe(self) -> Sequence[str]:
-        """The command that tests its readiness, if any."""
+        """The command that tests whether the program is ready, if any."""
         return self.ready.command if isinstance(self.ready, Probe) else ()
 
     @property
@@ -232,7 +232,7 @@ def _path_problems(command: Command, folders: Sequence[str]) -> Iterator[tuple[s
 
 
 def writable_path_problem(path: str, *, in_container: bool = False) -> str:
-    """Say why a path cannot be one of `volumes` or `tmpfs`. Returns "" if it can."""
+    """Return the reason why a path cannot be used in `volumes` or `tmpfs`, or an empty string if it can."""
     if not path.startswith("/") or path != os.path.normpath(path) or "\0" in path or ":" in path:
         return f"expected an absolute path on the node, such as /var/lib/web, found {path!r}"
     if (_RESERVED_IN_CONTAINERS if in_container else _RESERVED_FOLDERS).fullmatch(path):

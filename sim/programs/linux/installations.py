@@ -12,7 +12,7 @@ _OF_THE_HOST = ("sh", "bash", "java")
 
 
 class CannotRun(Exception):
-    """A recipe cannot make its command. The message says what is missing or wrong."""
+    """A server recipe cannot build its command. The message says what is missing or wrong."""
 
 
 def _more_servers() -> Path:
@@ -20,7 +20,11 @@ def _more_servers() -> Path:
 
 
 def find_installation(given: str, server: str) -> Path | None:
-    """Return the folder that the parameter `installation` names. By default that is ours, if there is one."""
+    """Return the directory that the parameter `installation` names. Raise CannotRun if it does not exist.
+
+    If `given` is empty, return the installation of `server` that `make more-servers` created, or None if there is no
+    such installation.
+    """
     places = [_more_servers(), *(map(Path, sys.path) if "/" in given else ())]  # those include the scenario's folder
     for place in places:
         if os.path.isdir(folder := place / os.path.expanduser(given or server)):

@@ -17,11 +17,13 @@ _SHEBANG_BYTES_MAX = 256
 
 
 class Initialized(Event):
-    """The program has answered `init`, and what follows it, such as `topology`."""
+    """The program has replied to `init` and to the setup requests that follow it, such as `topology`."""
 
 
 class BrokeProtocol(Event):
-    """The program has exited, or printed something that is no message. `how` is a stable name for the kind of fault."""
+    """The program exited, or printed a line that is not a valid message.
+    `how` is a stable name for the kind of error.
+    """
 
     how: str
     sentence: str
@@ -29,7 +31,7 @@ class BrokeProtocol(Event):
 
 @dataclass
 class Cluster:
-    """What the test harness knows of all nodes. Like Maelstrom's own, it stands outside of the simulated network."""
+    """The test harness's view of all nodes. As in Maelstrom, the harness is outside the simulated network."""
 
     names: dict[str, str] = field(default_factory=dict)
     """The simulator's name for each id of the protocol: of nodes, services and clients."""
@@ -44,16 +46,17 @@ class Cluster:
 
 
 def protocol_id(name: str) -> str:
-    """Return the id under which programs know a node: its name without that of its system."""
+    """Return the node id that programs use in messages: the node's name without the system prefix."""
     return name.rpartition("/")[2]
 
 
 def put_maelstrom_nodes(
     system: System, command: Command, setup: Callable[[str], Sequence[Body]], *, logged: Sequence[str] = ()
 ) -> None:
-    """Run `command` on every server. `setup` returns the requests that a node must answer whenever it starts.
+    """Run `command` on every server. `setup` returns the requests that a node must answer after each start.
 
-    The system's other nodes must have been added. `logged` may name "send" and "recv", to add messages to the log.
+    Add the system's other nodes before you call this function. `logged` may contain "send" and "recv", to log sent and
+    received messages.
     """
     from sim.programs.maelstrom.node import MaelstromNode  # it exists only on Linux
 

@@ -45,7 +45,7 @@ class JsonMessage(Message):
 
     @property
     def origin(self) -> str | None:
-        """The `src` of a message that a node forwards in another's name."""
+        """The original ``src`` of a message that a node forwards on behalf of another node."""
         return getattr(self, _ORIGIN, None)
 
 
@@ -53,17 +53,19 @@ JsonMessage.handled_as = JsonMessage
 
 
 def is_reply(body: Body) -> bool:
-    """Many nodes, such as those in Rust, give their requests an `in_reply_to` of null."""
+    """Return whether the message body is a reply. A null ``in_reply_to`` does not count, because many nodes, such as
+    those written in Rust, put it in their requests.
+    """
     return body.get("in_reply_to") is not None
 
 
 def answers(body: Body, msg_id: int) -> bool:
-    """As in Maelstrom, neither 1.0 nor true stands for 1."""
+    """Return whether the body is the reply to ``msg_id``. As in Maelstrom, neither 1.0 nor true matches the id 1."""
     return type(body.get("in_reply_to")) is int and body["in_reply_to"] == msg_id
 
 
 def json_message(body: Body, origin: str | None = None) -> JsonMessage:
-    """Raise RecursionError if a value is nested deeper than `DEPTH_MAX`."""
+    """Convert a JSON body to a ``JsonMessage``. Raise RecursionError if a value is nested deeper than ``DEPTH_MAX``."""
     name = body.get("type")
     if not (isinstance(name, str) and name.isprintable() and name):
         name = None

@@ -95,7 +95,10 @@ def _readable(details: str) -> str:
 
 
 class Assertions(Check):
-    """No `always` of an Antithesis SDK is false, and no `unreachable` is reached. A `sometimes` is a landmark."""
+    """No `always` assertion of an Antithesis SDK is false, and no `unreachable` assertion is reached.
+
+    A `sometimes` assertion is reported as a landmark.
+    """
 
     name = "assertions"
     per_system = False

@@ -33,7 +33,9 @@ class ClientClass(NamedTuple):
 
 
 def read_client_class(entry_point: str) -> ClientClass:
-    """Describe the class `module:name`. What its source does not show is left out."""
+    """Describe the class `module:name` by reading its source code.
+    Members that the source does not show are omitted.
+    """
     module, _, name = entry_point.partition(":")
     classes = list(_classes(module, name, _DEPTH_MAX))
     members = [member for found in classes if found is not None for member in found.body]
@@ -72,7 +74,10 @@ def _misspelt_hooks(methods: Mapping[str, _Function], names: set[str]) -> Iterat
 
 
 def client_verbs(entry_point: str, usual: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
-    """Return the verbs of a workload without `mix`, and all verbs. `usual` are those of the model's data type."""
+    """Return the operations of a workload that has no `mix`, and all operations that the client supports.
+
+    `usual` holds the standard operations of the model's data type.
+    """
     found = read_client_class(entry_point)
     own = found.verbs
     may_be_usual = {*own, *found.assigned} >= usual.keys() or found.may_have_more
