@@ -1,7 +1,7 @@
-"""Linux's own asynchronous I/O, which InnoDB uses. See io_setup(2).
+"""Linux's native asynchronous I/O, which InnoDB uses. See io_setup(2).
 
-A request is carried out before io_submit returns, as Linux does for a file without O_DIRECT. With O_DIRECT it
-would queue at the device, so its result comes only after the syncs that are under way.
+A request is executed before io_submit returns, as on Linux for a file without O_DIRECT. With O_DIRECT the request would
+queue at the device, so its completion is reported only after the syncs that are in progress.
 """
 
 import os
@@ -49,7 +49,10 @@ def _context(thread: Thread, context_id: int) -> Context:
 
 @system_call
 def sys_io_setup(thread: Thread, count: Int, address: int) -> int:
-    """The id is the address of a ring of results. Ours is empty and lacks the magic number, so libaio makes calls."""
+    """Create a context. As on Linux, its id is the address of a ring buffer of results.
+
+    The simulated ring is empty and lacks the magic number, so libaio makes system calls instead of reading the ring.
+    """
     if not count or thread.load(LONG, address):
         raise Errno(EINVAL)
     if not 0 < count <= REQUESTS_MAX:
@@ -69,7 +72,10 @@ def sys_io_destroy(thread: Thread, context_id: int) -> int:
 
 @system_call
 def sys_io_submit(thread: Thread, context_id: int, count: int, pointers: int) -> Blocking[int]:
-    """Only an error in the first request is reported. A later one shortens the count."""
+    """Submit requests, and return how many were accepted.
+
+    An error is reported only if it happens on the first request; see io_submit(2).
+    """
     context = _context(thread, context_id)
     if count < 0:
         raise Errno(EINVAL)
@@ -139,5 +145,5 @@ def sys_io_getevents(
 
 @system_call
 def sys_io_cancel(_: Thread) -> int:
-    """No request is ever in flight."""
+    """Always fail, because every request has already been executed when io_submit returns."""
     return -EINVAL

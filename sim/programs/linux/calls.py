@@ -1,7 +1,10 @@
 """The table of simulated system calls, and the ways in which a call fails.
 
 A handler takes the calling thread and the call's arguments, and returns the result. A handler that may block is a
-generator. An argument of type `Int` is a C int; one of type `int` is a long or a pointer.
+generator. An argument of type `Int` is a C int, and an argument of type `int` is a long or a pointer.
+
+References such as "Linux: fs/namei.c:do_renameat2" in this package name a source file and a function of Linux 6.1, the
+release that the simulated kernel reports.
 """
 
 import inspect
@@ -19,9 +22,11 @@ Blocking: TypeAlias = Generator[None, None, T]
 H = TypeVar("H", bound=Callable[..., int | Blocking[int] | None])
 
 ERESTARTSYS: Final = 512
-"""A signal has interrupted the call. It is made again if the handler has SA_RESTART, and else fails with EINTR."""
+"""A signal interrupted the call.
+The call is restarted if the handler has SA_RESTART, and otherwise fails with EINTR.
+"""
 ERESTARTNOINTR: Final = 513
-"""A signal has interrupted the call, and it is made again in any case."""
+"""A signal interrupted the call, and the call is always restarted."""
 
 
 class Errno(Exception):
@@ -40,7 +45,7 @@ class Unsupported(Errno):
 
 
 class Stuck(Exception):
-    """The run cannot go on. The message says why, and what to do."""
+    """The run cannot continue. The message says why, and what the user can do."""
 
 
 class Handler(NamedTuple):
@@ -51,7 +56,7 @@ class Handler(NamedTuple):
 
 
 class CallSupport(NamedTuple):
-    """A row of the reference."""
+    """A row of the reference page's table of system calls."""
 
     name: str
     support: Support
@@ -85,7 +90,7 @@ def always(names: str, result: int) -> None:
 
 
 def call_table() -> list[CallSupport]:
-    """Return what becomes of every system call. The kernel must have been imported."""
+    """Return how the simulator handles each system call. The module `kernel` must have been imported."""
     rows = []
     for number, name in CALL_NAMES.items():
         result = _FIXED_RESULTS.get(name)

@@ -17,11 +17,11 @@ from sim.programs.timeouts import note_wait
 from sim.world.units import MS, SECOND, US
 
 TICK: Final = 1 * US
-"""What a system call costs, and on average a reading of the clock."""
+"""The simulated time that a system call takes. Reading the clock takes the same time on average."""
 LEAD_MAX: Final = 200 * US
-"""How far these ticks may take the node's clock ahead of the simulation."""
+"""The maximum time by which ticks may advance the node's clock beyond the simulation's time."""
 TIMER_SLACK: Final = 50 * US
-"""Linux's default; a sleep lasts this much longer than it was asked to."""
+"""Linux's default timer slack; see PR_SET_TIMERSLACK in prctl(2). A sleep lasts this much longer than requested."""
 TIMER_ABSTIME: Final = 1
 
 _NOW, _LIMIT, _TICK, _MONOTONIC, _REALTIME = range(5)  # `struct clock` of vdso.c; the last two are offsets to _NOW
@@ -35,7 +35,7 @@ _ADJ_OFFSET_SS_READ = 0xA001
 
 @dataclass(eq=False, slots=True)
 class Alarm:
-    """A callback that is due at a time. It is None once it has fired or was cancelled."""
+    """A callback that is due at a given time. `callback` is None once the alarm has fired or been cancelled."""
 
     callback: Callable[[], None] | None
     realtime: bool = False
@@ -47,7 +47,7 @@ class NodeClock:
 
     real_files: RealFiles
     on_step: dict[object, Callable[[], None]] = field(default_factory=dict)
-    """What is called when the wall clock is set."""
+    """The callbacks to run when the wall clock is stepped."""
     timeouts: set[int] = field(default_factory=set)
     _alarms: list[tuple[int, int, Alarm]] = field(default_factory=list)
     _serial: int = 0
@@ -60,7 +60,7 @@ class NodeClock:
         self.page[_TICK] = TICK
 
     def close(self) -> None:
-        """Unmap the page, and keep a copy for those who still ask for the time."""
+        """Unmap the page, and keep a copy for code that still reads the time."""
         shared = self.page
         self.page = memoryview(bytearray(shared)).cast("q")
         shared.release()
@@ -93,9 +93,10 @@ class NodeClock:
         self.page[_NOW] += ns
 
     def jitter(self) -> None:
-        """Let a part of a tick pass, which looks random.
+        """Advance the clock by a pseudo-random fraction of a tick.
 
-        With readings of equal cost, a loop that waits for a step of the clock between two of them may never see one.
+        If every reading took the same time, a loop that waits for the clock to step between two particular readings
+        might never end.
         """
         page = self.page
         page[_NOW] += (page[_NOW] * 0x9E37_79B9_7F4A_7C15 % (1 << 64) >> 40) % page[_TICK]
@@ -104,7 +105,11 @@ class NodeClock:
         return ns - self.page[_MONOTONIC]
 
     def advance(self, elapsed: int, monotonic_offset: int, realtime_offset: int) -> None:
-        """Follow the simulation. After a step of the wall clock, alarms that were set on it move with it."""
+        """Advance to the simulation's time.
+
+        An absolute CLOCK_REALTIME timer expires when the wall clock reaches its deadline, so stepping the clock moves
+        such alarms; see clock_settime(2).
+        """
         page = self.page
         page[_NOW] = max(page[_NOW], elapsed)
         page[_LIMIT] = elapsed + LEAD_MAX
@@ -122,7 +127,7 @@ class NodeClock:
         self.page[_LIMIT] = min(self.page[_LIMIT], ns)
 
     def let_simulation_catch_up(self) -> None:
-        """Run nothing after the current call until the simulation has reached its time. A crash can land here."""
+        """Suspend the node after the current call until the simulation reaches its time. A crash can happen here."""
         self.page[_LIMIT] = self.page[_NOW]
 
     def call_at(
@@ -164,7 +169,7 @@ class NodeClock:
 
 
 def to_ns(value: Timespec | Timeval) -> int:
-    """Return a time that a program has given, or raise EINVAL."""
+    """Convert a program's time value to ns. Raise EINVAL if it is negative or not normalised; see nanosleep(2)."""
     if not value.is_valid:
         raise Errno(EINVAL)
     return min(value.ns, _DURATION_MAX)
@@ -176,6 +181,7 @@ def read_time(thread: Thread, address: int) -> int:
 
 
 def deadline_after(thread: Thread, ns: int) -> int:
+    """Return the deadline of a relative timeout. A timeout of 0 does not sleep, so it gets no timer slack."""
     return thread.kernel.clock.now + (ns and ns + TIMER_SLACK)
 
 
@@ -189,7 +195,10 @@ class Timeline(Protocol):
     def call_at(self, deadline: int, callback: Callable[[], None]) -> Alarm: ...
     def cancel(self, alarm: Alarm) -> None: ...
     def for_durations(self) -> "Timeline":
-        """Return the clock that measures a relative time. Setting the wall clock does not change one."""
+        """Return the clock for relative timeouts, which a step of the wall clock must not affect.
+
+        Linux moves relative CLOCK_REALTIME timers to CLOCK_MONOTONIC; see clock_settime(2) for the POSIX rule.
+        """
 
 
 class _SystemTime(NamedTuple):
@@ -211,7 +220,7 @@ class _SystemTime(NamedTuple):
 
 
 class _ProcessorTime(NamedTuple):
-    """That of a process, or of one of its threads. `Thread.charge` fires the alarms."""
+    """The CPU-time clock of a process or of one of its threads. `Thread.charge` fires the alarms."""
 
     process: Process
     owner: Process | Thread
@@ -232,7 +241,11 @@ class _ProcessorTime(NamedTuple):
 
 
 def _processor_time(thread: Thread, clock_id: int) -> _ProcessorTime:
-    """A negative id holds a pid or a tid, as clock_getcpuclockid(3) encodes them. 0 stands for the caller's."""
+    """Return a CPU-time clock. Linux: kernel/time/posix-cpu-timers.c:pid_for_clock.
+
+    A negative clock id, as from clock_getcpuclockid(3), holds the complement of a pid or tid above its lowest three
+    bits. Bit 2 marks a thread. A pid or tid of 0 means the caller.
+    """
     if clock_id not in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID) and clock_id >= 0:
         raise Errno(EINVAL)
     owner_id = ~clock_id >> 3 if clock_id < 0 else 0
@@ -246,7 +259,10 @@ def _processor_time(thread: Thread, clock_id: int) -> _ProcessorTime:
 
 
 def timeline_of(thread: Thread, clock_id: int) -> Timeline:
-    """Return a clock for a timer or a sleep."""
+    """Return the clock for a timer or a sleep. The raw and coarse clocks can only be read.
+
+    Linux: the table `posix_clocks` in kernel/time/posix-timers.c.
+    """
     if clock_id in (time.CLOCK_MONOTONIC_RAW, *_COARSE_IDS):
         raise Errno(EOPNOTSUPP)
     if clock_id in _REALTIME_IDS or clock_id in _MONOTONIC_IDS:
@@ -298,7 +314,7 @@ def sys_time(thread: Thread, address: int) -> int:
 
 @system_call
 def sys_adjtimex(thread: Thread, address: int) -> int:
-    """Report a clock that is synchronised. A program learns nothing here of a fault that has moved it."""
+    """Report a synchronised clock, even if a fault has moved it. Adjusting the clock would need CAP_SYS_TIME."""
     modes = thread.load(Timex, address).modes
     if modes not in (0, _ADJ_OFFSET_SS_READ):
         raise Errno(EPERM)
@@ -313,6 +329,7 @@ def sys_clock_adjtime(thread: Thread, clock_id: Int, address: int) -> int:
     return sys_adjtimex(thread, address) if clock_id == time.CLOCK_REALTIME else -EOPNOTSUPP
 
 
+# These calls need CAP_SYS_TIME, which Docker does not grant by default.
 always("clock_settime settimeofday", -EPERM)
 
 # Sleeping.
@@ -320,6 +337,7 @@ always("clock_settime settimeofday", -EPERM)
 
 @system_call
 def sys_clock_nanosleep(thread: Thread, clock_id: Int, flags: Int, request: int, remainder: int) -> Blocking[int]:
+    """Sleep. If a signal interrupts a relative sleep, write back the remaining time; see clock_nanosleep(2)."""
     timeline = timeline_of(thread, clock_id)
     ns = read_time(thread, request)
     if isinstance(timeline, _ProcessorTime) and timeline.owner is thread:  # it would never wake
@@ -348,6 +366,6 @@ def sys_nanosleep(thread: Thread, request: int, remainder: int) -> Blocking[int]
 
 @system_call
 def sys_sched_yield(thread: Thread) -> Blocking[int]:
-    """Sleep for a moment, so that a loop that yields lets time pass."""
+    """Sleep briefly, so that simulated time advances in a loop that only yields."""
     yield from thread.block(deadline=thread.kernel.clock.now + 10 * TICK, on_signal=None)
     return 0

@@ -1,6 +1,6 @@
 """Users, groups and capabilities, and the calls that change them. See credentials(7) and capabilities(7).
 
-All of it is simulated: the real process has no privilege. As on Linux, each thread has its own credentials.
+All credentials are simulated: the real process has no privileges. As on Linux, each thread has its own credentials.
 """
 
 import stat
@@ -22,11 +22,11 @@ CAPABILITY_MAX: Final = 40
 CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_KILL = (1 << bit for bit in (0, 1, 3, 4, 5))
 CAP_SETGID, CAP_SETUID, CAP_SETPCAP, CAP_NET_RAW, CAP_SYS_CHROOT = (1 << bit for bit in (6, 7, 8, 13, 18))
 CONTAINER_CAPABILITIES: Final = 0xA804_25FB
-"""Those that Docker gives by default."""
+"""The capabilities that Docker grants by default."""
 KEEP_CAPS: Final = 0x10
 _NO_ROOT, _NO_SETUID_FIXUP, _NO_AMBIENT_RAISE = 0x1, 0x4, 0x40  # the bit above each secure bit locks it
 _SECURE_BITS, _LOCKS = 0xFF, 0xAA
-_OF_FILES = 0x1_0800_021F  # the capabilities that follow the user id for files
+_OF_FILES = 0x1_0800_021F  # CAP_FS_SET: the capabilities that depend on the filesystem user id
 _AMBIENT_IS_SET, _AMBIENT_RAISE, _AMBIENT_LOWER, _AMBIENT_CLEAR_ALL = range(1, 5)
 _VERSION_3 = 0x2008_0522
 _WORDS = {0x1998_0330: 1, 0x2007_1026: 2, _VERSION_3: 2}  # of capget, by version
@@ -37,7 +37,7 @@ Kind = Literal["user", "group"]
 
 
 class Ids(NamedTuple):
-    """The four ids of a user, or of a group."""
+    """The real, effective, saved and filesystem ids of a user or a group."""
 
     real: int
     effective: int
@@ -67,11 +67,12 @@ class Credentials(NamedTuple):
         return group == self.group.files or group in self.groups
 
     def may_signal(self, other: "Credentials") -> bool:
+        """Apply the permission rule of kill(2). Linux: kernel/signal.c:kill_ok_by_cred."""
         is_own = not {self.user.real, self.user.effective}.isdisjoint((other.user.real, other.user.saved))
         return is_own or bool(self.effective & CAP_KILL)
 
     def as_real(self) -> "Credentials":
-        """Return those with which access(2) judges."""
+        """Return the credentials that access(2) checks: the real ids. Linux: fs/open.c:access_override_creds."""
         effective = 0 if self.user.real else self.permitted
         return self._replace(
             user=self.user._replace(files=self.user.real),
@@ -80,7 +81,11 @@ class Credentials(NamedTuple):
         )
 
     def after_exec(self, mode: int, owner: int, owner_group: int) -> "Credentials":
-        """Return those of a program whose file has this mode and owner. Files have no capabilities."""
+        """Return the credentials after executing a file with this mode and owner. File capabilities are not simulated.
+
+        The set-group-ID bit counts only together with group execute permission. Linux: fs/exec.c:bprm_fill_uid and
+        security/commoncap.c:cap_bprm_creds_from_file.
+        """
         user = owner if mode & stat.S_ISUID else self.user.effective
         group = owner_group if mode & stat.S_ISGID and mode & stat.S_IXGRP else self.group.effective
         ambient = self.ambient if (user, group) == (self.user.real, self.group.real) else 0
@@ -104,7 +109,7 @@ register("getuid", lambda thread: thread.credentials.user.real)
 register("geteuid", lambda thread: thread.credentials.user.effective)
 register("getgid", lambda thread: thread.credentials.group.real)
 register("getegid", lambda thread: thread.credentials.group.effective)
-always(  # the root of a container cannot make these either
+always(  # these need capabilities that even a container's root lacks
     "mount umount2 pivot_root sethostname setdomainname reboot swapon swapoff acct init_module "
     "finit_module delete_module iopl ioperm unshare setns kexec_load kexec_file_load syslog vhangup open_tree "
     "move_mount fsopen fsconfig fsmount fspick mount_setattr",
@@ -121,6 +126,7 @@ def _is_privileged(thread: "Thread", kind: Kind) -> bool:
 
 
 def _set_three_ids(thread: "Thread", real: Int, effective: Int, saved: Int, kind: Kind = "user") -> int:
+    """Implement setresuid(2) and setresgid(2). Without privilege, each new id must be one of the three current ids."""
     own = thread.credentials
     old = _ids(thread, kind)
     real, effective, saved = (
@@ -135,7 +141,10 @@ def _set_three_ids(thread: "Thread", real: Int, effective: Int, saved: Int, kind
 
 
 def _as_user(own: Credentials, new: Ids) -> Credentials:
-    """Capabilities come and go with the id 0."""
+    """Change the user ids. Capabilities are lost when the ids leave 0, and become effective again with euid 0.
+
+    Linux: security/commoncap.c:cap_emulate_setxuid.
+    """
     if not own.secure_bits & _NO_SETUID_FIXUP:
         if 0 in own.user[:3] and 0 not in new[:3]:
             kept = own.permitted if own.secure_bits & KEEP_CAPS else 0
@@ -146,6 +155,11 @@ def _as_user(own: Credentials, new: Ids) -> Credentials:
 
 
 def _set_two_ids(thread: "Thread", real: Int, effective: Int, kind: Kind = "user") -> int:
+    """Implement setreuid(2) and setregid(2).
+
+    The saved id follows the effective id if the real id is set, or if the effective id is set to something other than
+    the old real id. Linux: kernel/sys.c:__sys_setreuid.
+    """
     old = _ids(thread, kind)
     if real not in (-1, old.real, old.effective) and not _is_privileged(thread, kind):
         raise Errno(EPERM)
@@ -155,6 +169,7 @@ def _set_two_ids(thread: "Thread", real: Int, effective: Int, kind: Kind = "user
 
 
 def _set_one_id(thread: "Thread", new: Int, kind: Kind = "user") -> int:
+    """Implement setuid(2) and setgid(2). A privileged caller sets all ids; any other caller only the effective id."""
     old = _ids(thread, kind)
     if new == -1:
         raise Errno(EINVAL)
@@ -164,7 +179,7 @@ def _set_one_id(thread: "Thread", new: Int, kind: Kind = "user") -> int:
 
 
 def _set_id_for_files(thread: "Thread", new: Int, kind: Kind = "user") -> int:
-    """It returns the old id, also when it fails."""
+    """Implement setfsuid(2) and setfsgid(2), which return the previous id even if they fail."""
     own = thread.credentials
     old = _ids(thread, kind)
     if new != -1 and (new in old or _is_privileged(thread, kind)):
@@ -219,7 +234,11 @@ def sys_setgroups(thread: "Thread", size: Int, address: int) -> int:
 
 
 def _capability_words(thread: "Thread", header: int) -> int:
-    """Return the length of the data in the header's version. An unknown version is replaced with ours, and gives 0."""
+    """Return the number of data words for the header's version.
+
+    For an unknown version, write the supported version to the header and return 0. Programs probe the version in this
+    way. Linux: kernel/capability.c:cap_validate_magic.
+    """
     words = _WORDS.get(thread.load(UINT, header), 0)
     if not words:
         thread.write(header, UINT.pack(_VERSION_3))
@@ -236,13 +255,14 @@ def sys_capget(thread: "Thread", header: int, data: int) -> int:
     if not found:
         raise Errno(EINVAL if tid < 0 else ESRCH)
     own = found[0].credentials
-    first = CapabilityData(own.effective, own.permitted, own.inheritable)  # nobody has one beyond the first word
+    first = CapabilityData(own.effective, own.permitted, own.inheritable)  # the second word is always 0
     thread.write(data, first.pack().ljust(words * CapabilityData.size, b"\0"))
     return 0
 
 
 @system_call
 def sys_capset(thread: "Thread", header: int, data: int) -> int:
+    """Set the caller's own capabilities. The permitted set can only shrink. Linux: security/commoncap.c:cap_capset."""
     words = _capability_words(thread, header)
     if not words:
         raise Errno(EINVAL)
@@ -266,7 +286,7 @@ def sys_capset(thread: "Thread", header: int, data: int) -> int:
     return 0
 
 
-# The options of prctl. Each takes the two arguments behind the option.
+# The options of prctl. Each handler takes the two arguments that follow the option.
 
 
 def _bit(capability: int) -> int:
@@ -288,6 +308,7 @@ def drop_from_bounding_set(thread: "Thread", capability: int, _: int) -> int:
 
 
 def ambient_set(thread: "Thread", command: int, capability: int) -> int:
+    """Implement PR_CAP_AMBIENT. An ambient capability must be both permitted and inheritable; see capabilities(7)."""
     own = thread.credentials
     bit = _bit(capability)
     if command == _AMBIENT_IS_SET:
@@ -302,6 +323,7 @@ def ambient_set(thread: "Thread", command: int, capability: int) -> int:
 
 
 def set_secure_bits(thread: "Thread", bits: int, _: int) -> int:
+    """Implement PR_SET_SECUREBITS. Locks and locked bits cannot change. Linux: security/commoncap.c:cap_task_prctl."""
     own = thread.credentials
     locks = own.secure_bits & _LOCKS
     if not own.effective & CAP_SETPCAP or bits & ~_SECURE_BITS or (bits ^ own.secure_bits) & (locks | locks >> 1):

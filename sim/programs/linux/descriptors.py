@@ -24,9 +24,9 @@ Buffers = Sequence[tuple[int, int]]
 
 ALL_EVENTS: Final = -1
 TRANSFER_MAX: Final = 256 << 20
-"""The most bytes that one call moves. Linux stops at 2 GiB, but here they all pass through the simulator's memory."""
+"""The maximum size of one transfer. Linux allows almost 2 GiB, but here all data passes through the simulator."""
 PIECE_BYTES: Final = 1 << 20
-"""How much of the rest of a long write is offered at a time."""
+"""The size of the chunks in which the remainder of a long write is retried."""
 IOV_MAX: Final = 1024
 _CLOSE_RANGE_UNSHARE, _CLOSE_RANGE_CLOEXEC = 2, 4
 WRITE_LISTENERS: WeakKeyDictionary[object, Callable[[Thread, bytes], None]] = WeakKeyDictionary()
@@ -47,7 +47,7 @@ class File:
     """An open file description. `read` and `write` never block: they raise EAGAIN, and their callers wait."""
 
     mode = 0o600
-    """For the node of a file that has no name."""
+    """The mode of the inode of an anonymous file."""
     path = "anon_inode"
     position = 0
     can_poll = True
@@ -78,7 +78,10 @@ class File:
         return self
 
     def put(self) -> None:
-        """Drop a reference. The last one closes the file."""
+        """Drop a reference. Dropping the last reference closes the file.
+
+        Only then are its epoll entries, flock locks and OFD locks removed. Linux: fs/file_table.c:__fput.
+        """
         self.references -= 1
         if not self.references and not self.kernel.halted:
             for watch in list(self.watches):
@@ -98,7 +101,7 @@ class File:
         """Free what the file holds."""
 
     def notify(self, events: int = ALL_EVENTS) -> None:
-        """Tell those who wait for the file that these poll events may have occurred."""
+        """Tell the file's waiters and watchers that these poll events may have occurred."""
         for watch in self.watches:
             watch.trigger(events)
         for thread in self.waiters:
@@ -148,7 +151,10 @@ class File:
             yield from self.wait(thread)
 
     def write_all(self, thread: Thread, data: bytes) -> Blocking[int]:
-        """Write everything, unless the file does not block. After a part is written, errors are not reported."""
+        """Write all data, or as much as fits if the file is non-blocking.
+
+        If an error or a signal follows a partial write, return the number of bytes written; see write(2).
+        """
         done = 0
         while True:
             try:
@@ -164,9 +170,10 @@ class File:
                     return done
 
     def wait(self, thread: Thread, deadline: int | None = None, on_signal: int = ERESTARTSYS) -> Blocking[bool]:
-        """Block until the file changes. It stays open until the call ends, even if another thread closes it.
+        """Block until the file's state changes. The file stays open during the call, even if another thread closes it.
 
-        A call that is never restarted after a handler also fails when its process is stopped and continued: signal(7).
+        A call that is never restarted after a signal handler also fails with EINTR when its process is stopped and
+        continued; see signal(7).
         """
         self.references += 1
         try:
@@ -350,6 +357,9 @@ def sys_dup(thread: Thread, fd: Int) -> int:
 
 @system_call
 def sys_dup2(thread: Thread, old: Int, new: Int) -> int:
+    """Duplicate a descriptor.
+    Equal descriptors are accepted if they are valid, whereas dup3 rejects them; see dup(2).
+    """
     thread.file(old, path_suffices=True)
     return new if old == new else sys_dup3(thread, old, new, 0)
 

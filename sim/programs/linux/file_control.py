@@ -1,7 +1,8 @@
-"""fcntl and ioctl: every command of Linux 6.1 that a node's files could know, and how a node answers it.
+"""fcntl and ioctl: every command of Linux 6.1 that applies to a node's files, and how the simulator handles it.
 
-The reference is generated from the two tables. A command that is not listed fails as on Linux: an fcntl with EINVAL,
-and an ioctl with ENOTTY. That covers those of devices, since a node has no terminal, block device or namespace.
+The reference page is generated from the two tables. A command that is not listed fails as on Linux: fcntl with EINVAL,
+and ioctl with ENOTTY. This includes the commands for devices, because a node has no terminal, block device or
+namespace.
 """
 
 import fcntl
@@ -26,6 +27,7 @@ from sim.programs.machine.support import ABSENT, ACCEPTED, REFUSED, SIMULATED, S
 Answer = Callable[[Thread, int, int], int | Blocking[int]]
 """Takes the thread, the descriptor and the call's third argument."""
 
+# F_SETFL silently ignores all other flags, including O_SYNC. Linux: SETFL_MASK in fs/fcntl.c.
 _CHANGEABLE_FLAGS = os.O_APPEND | os.O_NONBLOCK | os.O_DIRECT | os.O_NOATIME
 _WRITE_HINT_MAX = 5
 
@@ -122,7 +124,7 @@ _ON_ANY_DESCRIPTOR = (
     Control("F_SETFD", 2, SIMULATED, "", _set_descriptor_flags),
     Control("F_GETFL", 3, SIMULATED, "", _get_status_flags),
 )
-"""These also work with O_PATH."""
+"""The commands that also work on an O_PATH descriptor. Linux: fs/fcntl.c:check_fcntl_cmd."""
 _FCNTLS = (
     *_ON_ANY_DESCRIPTOR,
     Control("F_SETFL", 4, SIMULATED, "", _set_status_flags),
@@ -172,6 +174,7 @@ def _set_nonblocking(thread: Thread, fd: int, address: int) -> int:
 
 
 def _set_asynchronous(thread: Thread, fd: int, address: int) -> int:
+    """Implement FIOASYNC. Unlike F_SETFL, it fails if the file cannot send SIGIO. Linux: fs/ioctl.c:ioctl_fioasync."""
     file, on = thread.file(fd), bool(thread.load(INT, address))
     if not file.sends_sigio:
         return -ENOTTY if on else 0
@@ -180,7 +183,7 @@ def _set_asynchronous(thread: Thread, fd: int, address: int) -> int:
 
 
 def _reports(read: Callable[[File], int]) -> Answer:
-    """Answer with an int at the address that the call gives."""
+    """Return a handler that writes an int to the address in the call's argument."""
 
     def answer(thread: Thread, fd: int, address: int) -> int:
         thread.write(address, UINT.pack(read(thread.file(fd)) % (1 << 32)))
@@ -215,7 +218,7 @@ def _get_socket_owner(thread: Thread, fd: int, address: int) -> int:
 
 
 def _on_sockets(*controls: Control) -> list[Control]:
-    """Make requests fail on any other file."""
+    """Wrap requests so that they fail with ENOTTY on any file that is not a socket."""
 
     def checked(answer: Answer, thread: Thread, fd: int, address: int) -> int | Blocking[int]:
         _socket(thread.file(fd))

@@ -1,4 +1,4 @@
-"""Futexes, on which the locks and condition variables of all languages wait. See futex(2)."""
+"""Futexes, the basis of locks and condition variables in all languages. See futex(2)."""
 
 import operator
 from contextlib import suppress
@@ -15,15 +15,20 @@ _WAIT_BITSET, _WAKE_BITSET, _WAIT_REQUEUE_PI, _CMP_REQUEUE_PI, _LOCK_PI2 = range
 _INHERITING = (_LOCK_PI, _LOCK_PI2, _TRYLOCK_PI, _UNLOCK_PI, _WAIT_REQUEUE_PI, _CMP_REQUEUE_PI)
 _PRIVATE, _CLOCK_REALTIME = 128, 256
 _WAITERS, _OWNER_DIED, _TID_MASK = 1 << 31, 1 << 30, (1 << 30) - 1
+# Linux's ROBUST_LIST_LIMIT, which protects the kernel from a circular list.
 _ROBUST_LIST_MAX = 2048
 _OPERATIONS = (lambda _, new: new, operator.add, operator.or_, lambda old, bits: old & ~bits, operator.xor)
 _COMPARISONS = (operator.eq, operator.ne, operator.lt, operator.le, operator.gt, operator.ge)
 
 Key = tuple[object, int]
-"""Identifies a futex word: the memory that it lies in, and its offset there."""
+"""Identifies a futex word by the memory object that contains it and its offset in that object."""
 
 
 def _key(thread: Thread, address: int, *, private: bool = False) -> Key:
+    """Return the futex's key. Linux: kernel/futex/core.c:get_futex_key.
+
+    In shared memory the key does not depend on the address, because processes may map the word at different addresses.
+    """
     if address % 4:
         raise Errno(EINVAL)
     space = thread.process.space
@@ -43,6 +48,7 @@ def sys_futex(
     key = _key(thread, address, private=private)
     if command == _WAKE:
         return _wake(thread, key, value)
+    # The timeout of FUTEX_WAIT is relative. All other commands take an absolute time.
     if command == _WAIT:
         deadline = deadline_after(thread, read_time(thread, timeout)) if timeout else None
         return _wait(thread, key, address, value, deadline)
@@ -58,7 +64,7 @@ def sys_futex(
     if command not in (_REQUEUE, _CMP_REQUEUE, _WAKE_OP):
         raise Errno(ENOSYS)
     key2 = _key(thread, address2, private=private)
-    value2 = timeout & 0x7FFF_FFFF  # these commands take a count in its place
+    value2 = timeout & 0x7FFF_FFFF  # these commands pass a second count in the timeout argument
     if command == _WAKE_OP:
         holds = _apply_operation(thread, address2, value3)
         return _wake(thread, key, value) + (_wake(thread, key2, value2) if holds else 0)
@@ -77,6 +83,10 @@ def _read_deadline(thread: Thread, address: int, realtime: bool) -> int | None:
 def _wait(
     thread: Thread, key: Key, address: int, expected: int, deadline: int | None, realtime: bool = False, bits: int = -1
 ) -> Blocking[int]:
+    """Sleep if the word still has the expected value. Linux: kernel/futex/waitwake.c:futex_wait.
+
+    After a signal handler, only a wait without a timeout can be restarted.
+    """
     if thread.load(INT, address) != expected:
         raise Errno(EAGAIN)
     return (yield from _sleep(thread, key, bits, deadline, realtime, ERESTARTSYS if deadline is None else EINTR))
@@ -107,6 +117,11 @@ def _dequeue(waiter: Thread) -> None:
 
 
 def _wake(thread: Thread, key: Key, count: int, bits: int = -1) -> int:
+    """Wake up to `count` waiters, oldest first.
+
+    A count of 0 still wakes one waiter, because Linux tests the count after each wake-up. Linux:
+    kernel/futex/waitwake.c:futex_wake.
+    """
     woken = [waiter for waiter in thread.kernel.futexes.get(key, ()) if waiter.futex_bits & bits][: max(count, 1)]
     for waiter in woken:
         _dequeue(waiter)
@@ -125,7 +140,10 @@ def _requeue(thread: Thread, source: Key, target: Key, count: int) -> int:
 
 
 def _apply_operation(thread: Thread, address: int, encoded: int) -> bool:
-    """Change a word as FUTEX_WAKE_OP says, and return whether its old value passes the comparison."""
+    """Modify a word as FUTEX_WAKE_OP specifies, and return whether its old value passes the comparison.
+
+    Linux: kernel/futex/waitwake.c:futex_atomic_op_inuser.
+    """
     operation, comparison = encoded >> 28 & 7, encoded >> 24 & 15
     operand, bound = ((encoded >> shift & 0xFFF ^ 0x800) - 0x800 for shift in (12, 0))  # signed, 12 bits each
     if operation >= len(_OPERATIONS) or comparison >= len(_COMPARISONS):
@@ -136,7 +154,7 @@ def _apply_operation(thread: Thread, address: int, encoded: int) -> bool:
     return bool(_COMPARISONS[comparison](old, bound))
 
 
-# Locks with priority inheritance. Their word holds the owner's id. Priorities themselves change nothing here.
+# Priority-inheritance (PI) futexes. The futex word holds the owner's thread id. Priorities are not simulated.
 
 
 def _inheriting(
@@ -148,11 +166,16 @@ def _inheriting(
         return _unlock(thread, key, address)
     if command not in (_LOCK_PI, _LOCK_PI2):
         raise Unsupported("requeueing to a futex with priority inheritance", ENOSYS)
+    # FUTEX_LOCK_PI always uses CLOCK_REALTIME. FUTEX_LOCK_PI2 was added to allow CLOCK_MONOTONIC.
     realtime |= command == _LOCK_PI
     return _lock(thread, key, address, _read_deadline(thread, timeout, realtime), realtime)
 
 
 def _try_lock(thread: Thread, address: int) -> bool:
+    """Take a free PI futex, or set FUTEX_WAITERS so that its owner unlocks it through the kernel.
+
+    Linux: kernel/futex/pi.c:futex_lock_pi_atomic.
+    """
     word = thread.load(UINT, address)
     owner = word & _TID_MASK
     if owner == thread.tid:
@@ -164,7 +187,7 @@ def _try_lock(thread: Thread, address: int) -> bool:
 
 
 def _lock(thread: Thread, key: Key, address: int, deadline: int | None, realtime: bool) -> Blocking[int]:
-    """A signal's handler runs, and then the wait goes on."""
+    """Wait for a PI futex. The wait always resumes after a signal handler. Linux: kernel/futex/pi.c:futex_lock_pi."""
     while not _try_lock(thread, address):
         thread.inheriting_lock = address
         try:
@@ -177,7 +200,7 @@ def _lock(thread: Thread, key: Key, address: int, deadline: int | None, realtime
 
 
 def _unlock(thread: Thread, key: Key, address: int, flags: int = 0) -> int:
-    """Hand the lock to the thread that has waited longest."""
+    """Pass the lock to the thread that has waited longest. Linux: kernel/futex/pi.c:futex_unlock_pi."""
     if thread.load(UINT, address) & _TID_MASK != thread.tid:
         raise Errno(EPERM)
     heir = next(iter(thread.kernel.futexes.get(key, ())), None)
@@ -212,7 +235,10 @@ def sys_get_robust_list(thread: Thread, tid: Int, head: int, size: int) -> int:
 
 
 def on_thread_exit(thread: Thread) -> None:
-    """Mark the robust mutexes that the thread holds as abandoned, and wake a thread that joins it."""
+    """Mark the thread's robust mutexes with FUTEX_OWNER_DIED, and wake a thread that waits in pthread_join.
+
+    Linux: kernel/futex/core.c:exit_robust_list and kernel/fork.c:mm_release. See also set_tid_address(2).
+    """
     with suppress(Errno):  # like Linux, give up at a bad pointer
         if thread.robust_list:
             head = thread.load(RobustListHead, thread.robust_list)
@@ -222,6 +248,7 @@ def on_thread_exit(thread: Thread) -> None:
                     break
                 _abandon(thread, entry, head.futex_offset)
                 entry = thread.load(LONG, entry & ~1)
+            # The thread may have died while it was adding this mutex to the list, or removing it.
             if head.list_op_pending:
                 _abandon(thread, head.list_op_pending, head.futex_offset)
     with suppress(Errno):
@@ -234,7 +261,10 @@ def on_thread_exit(thread: Thread) -> None:
 
 
 def _hand_over_awaited_locks(owner: Thread) -> None:
-    """A lock with priority inheritance goes to its first waiter even if it is on no robust list."""
+    """Pass each PI futex of an exiting thread to its first waiter, even if the futex is on no robust list.
+
+    Linux: kernel/futex/core.c:exit_pi_state_list.
+    """
     for key, waiters in list(owner.kernel.futexes.items()):
         heir = next(iter(waiters))
         if heir.inheriting_lock and heir.load(UINT, heir.inheriting_lock) & _TID_MASK == owner.tid:
@@ -243,7 +273,10 @@ def _hand_over_awaited_locks(owner: Thread) -> None:
 
 
 def _abandon(thread: Thread, entry: int, offset: int) -> None:
-    """The lowest bit of an entry of the robust list marks a lock with priority inheritance."""
+    """Release one entry of a robust list. The entry's lowest bit marks a PI futex.
+
+    Linux: kernel/futex/core.c:handle_futex_death.
+    """
     address = (entry & ~1) + offset
     word = thread.load(UINT, address)
     if word & _TID_MASK != thread.tid:

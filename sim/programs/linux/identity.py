@@ -57,6 +57,10 @@ def sys_getsid(thread: Thread, pid: Int) -> int:
 
 @system_call
 def sys_setpgid(thread: Thread, pid: Int, group: Int) -> int:
+    """Move the caller or one of its children to a process group of the same session; see setpgid(2).
+
+    A session leader cannot be moved, and neither can a child that has already called execve.
+    """
     if group < 0:
         raise Errno(EINVAL)
     own = thread.process
@@ -74,6 +78,7 @@ def sys_setpgid(thread: Thread, pid: Int, group: Int) -> int:
 
 @system_call
 def sys_setsid(thread: Thread) -> int:
+    """Start a new session. This fails if a process group already has the caller's pid as its id; see setsid(2)."""
     process = thread.process
     if any(other.group == process.pid for other in thread.kernel.processes.values()):
         raise Errno(EPERM)
@@ -83,7 +88,7 @@ def sys_setsid(thread: Thread) -> int:
 
 @system_call
 def sys_personality(_: Thread, persona: Int) -> int:
-    """-1 only asks."""
+    """Support only the default personality. The value -1 queries it without changing it."""
     if persona not in (0, -1):
         raise Unsupported(f"personality({persona:#x})")
     return 0
@@ -100,6 +105,7 @@ def sys_prlimit64(thread: Thread, pid: Int, resource: Int, new: int, old: int) -
     previous = limits[resource]
     if new:
         soft, hard = astuple(thread.load(Rlimit, new))
+        # Raising a hard limit needs CAP_SYS_RESOURCE, which Docker does not grant by default; see getrlimit(2).
         if soft > hard or hard > previous[1]:
             raise Errno(EINVAL if soft > hard else EPERM)
         if resource in _UNENFORCED_LIMITS and soft < previous[0]:
@@ -162,11 +168,13 @@ def _prioritized(thread: Thread, which: int, who: int) -> list[dict[str, int]]:
 
 @system_call
 def sys_getpriority(thread: Thread, which: Int, who: Int) -> int:
+    """Return 20 minus the nice value. The raw system call avoids negative results in this way; see getpriority(2)."""
     return 20 - min(settings.get("nice", 0) for settings in _prioritized(thread, which, who))
 
 
 @system_call
 def sys_setpriority(thread: Thread, which: Int, who: Int, nice: Int) -> int:
+    """Set the nice value. Lowering it would need CAP_SYS_NICE; see setpriority(2)."""
     for settings in _prioritized(thread, which, who):
         if nice < settings.get("nice", 0):
             raise Errno(EACCES)
@@ -176,6 +184,7 @@ def sys_setpriority(thread: Thread, which: Int, who: Int, nice: Int) -> int:
 
 @system_call
 def sys_sched_getaffinity(thread: Thread, pid: Int, size: Int, address: int) -> int:
+    """Write the CPU mask. The raw system call returns the mask's size in bytes; see sched_getaffinity(2)."""
     if size < 8 or size % 8:
         raise Errno(EINVAL)
     _process(thread, pid)
@@ -206,7 +215,9 @@ def sys_sched_setscheduler(thread: Thread, pid: Int, policy: Int, address: int) 
 
 
 def _set_policy(settings: dict[str, int], policy: int, priority: int) -> int:
-    """The policies for real time need a privilege."""
+    """Set the scheduling policy.
+    The real-time policies fail with EPERM, because they need a privilege; see sched(7).
+    """
     allowed = _priorities(policy & ~os.SCHED_RESET_ON_FORK)
     if priority or priority not in allowed:
         raise Errno(EPERM if priority in allowed else EINVAL)
@@ -279,7 +290,7 @@ def sys_getcpu(thread: Thread, cpu: int, numa_node: int) -> int:
 
 @system_call
 def sys_membarrier(_: Thread, command: Int) -> int:
-    """Every barrier holds already, because one thread runs at a time. The command 0 asks which commands exist."""
+    """Do nothing: only one thread runs at a time, so no barrier is needed. Command 0 lists the supported commands."""
     return 0x1F if not command else 0 if command in (1, 2, 4, 8, 16) else -EINVAL
 
 

@@ -1,7 +1,8 @@
 """Runs the threads of one node, one at a time, and dispatches their system calls.
 
-A thread runs until its next call. The seed then decides whether it goes on or another thread runs. Every call takes a
-tick of the node's clock, which may so get ahead of the simulation. The node then waits for the simulation to catch up.
+A thread runs until its next system call. The seed then decides whether it continues or another thread runs. Every call
+advances the node's clock by one tick, so that clock can get ahead of the simulation. The node then waits for the
+simulation to catch up.
 """
 
 import hashlib
@@ -74,15 +75,17 @@ _SUBJECTS = (
 )
 
 _BUSY_CALLS = 20_000
-"""After this many calls without an idle moment or a new path, the tick doubles. A busy loop then costs less real time.
+"""The tick doubles after this many calls without idling or using a new path, so a busy loop costs less real time.
 
-A program that loads thousands of files is no busy loop, and would else take a simulated minute to start.
+A program that loads thousands of files is not in a busy loop, and would otherwise take a simulated minute to start.
 """
 _PATHS_MAX = 100_000  # a loop that makes up names is one, though
 _TICK_MAX = 256 * TICK
 _record = Struct("<qqqq").pack  # a call in the digest: thread, number, result and time
 _UNRECORDED = frozenset(CALL_NUMBERS[name] for name in ("mmap", "mremap", "shmat", "getdents64"))
-"""Their results stay out of the digest. An address, or a name in a folder, counts only if the program acts on it."""
+"""The calls whose results are not added to the digest. An address or a directory entry counts only if the program acts
+on it.
+"""
 CALL_LISTENERS: WeakKeyDictionary[object, Mapping[str, Callable[[str], None]]] = WeakKeyDictionary()
 """World -> node -> a function of the debugger that receives each call. Unlike `strace`, it writes no record."""
 
@@ -107,9 +110,9 @@ class LinuxKernel:
     root: Directory
     is_container = False
     credentials = ORDINARY
-    """Those of the processes that the simulator starts."""
+    """The credentials of the processes that the simulator starts."""
     staller: Staller | None = None
-    """It is set while the fault `stall` lasts."""
+    """Set while a `stall` fault is active."""
 
     def __init__(self, observer: Observer, machine: Machine, host: str, stream: Stream, *, cpus: int, strace: bool):
         self._launcher = Launcher()
@@ -183,7 +186,7 @@ class LinuxKernel:
     # What a run tells its reader. Notes are no part of the fingerprint.
 
     def note(self, subject: str, text: str | None) -> None:
-        """Add a sentence to the run's notes, in place of an earlier one on the subject. None takes that back."""
+        """Add a sentence to the run's notes, replacing any earlier note on the same subject. None removes the note."""
         if text is None:
             self.machine.world.notes.pop(subject, None)
         else:
@@ -240,7 +243,7 @@ class LinuxKernel:
         return None if self.first is None else self.first.status
 
     def halt(self) -> None:
-        """Kill every process at once. Their sockets stay open: what becomes of them depends on the kind of crash."""
+        """Kill every process at once. Their sockets stay open, because their fate depends on the kind of crash."""
         if self.halted:
             return
         self.halted = True
@@ -343,7 +346,9 @@ class LinuxKernel:
         return result  # type: ignore[no-any-return]
 
     def _await_call(self, thread: Thread, stop: int) -> int:
-        """Handle a stop that is no call. Returns the number of a call that came after all, or else a negative one."""
+        """Handle a stop that is not a system call.
+        Return the number of a call that follows it, or a negative number.
+        """
         real = thread.real
         while True:
             stop = real.past_mappings(stop)
@@ -372,7 +377,7 @@ class LinuxKernel:
         return stop
 
     def _passes_breakpoint(self, thread: Thread) -> bool:
-        """Handle a breakpoint, at which the thread may stall. Returns False at any other fault."""
+        """Handle a breakpoint, at which the thread may stall. Return False for any other CPU exception."""
         breakpoints, memory, address = thread.process.space.breakpoints, thread.real.memory, thread.real.register("rip")
         if not breakpoints.lift(memory, address):
             return bool(breakpoints.instructions) and breakpoints.repair_copy(memory, address)

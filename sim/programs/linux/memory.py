@@ -1,4 +1,4 @@
-"""Mappings of files and of shared memory. The real kernel provides small private anonymous ones by itself."""
+"""File mappings and shared memory. Small private anonymous mappings go directly to the host kernel."""
 
 from contextlib import suppress
 from dataclasses import astuple, dataclass
@@ -40,11 +40,14 @@ def sys_mmap(thread: Thread, address: int, size: int, protection: Int, flags: In
         raise Errno(ENOMEM)  # no huge pages are reserved
     flags &= ~_MAP_LOCKED  # nothing is ever swapped out
     file = None if flags & MAP_ANONYMOUS else thread.file(fd)
+    # A mapping of /dev/zero is an anonymous mapping. Linux: drivers/char/mem.c:mmap_zero.
     if file is None or isinstance(file, Zero):
         start = thread.real.map(address, size, protection, flags | MAP_ANONYMOUS)
         return _record(thread, start, size, object() if flags & MAP_SHARED else None)
     node = file.node
     shared = bool(flags & MAP_SHARED)
+    # Every mapping needs read access. A private mapping is copy-on-write, so it needs no write access. Linux:
+    # mm/mmap.c:do_mmap.
     if not file.readable or (shared and protection & PROT_WRITE and not file.writable):
         raise Errno(EACCES)
     if not isinstance(node, Regular):
@@ -61,7 +64,9 @@ def sys_mmap(thread: Thread, address: int, size: int, protection: Int, flags: In
 
 @system_call
 def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: Int, target: int) -> int:
-    """Follow a shared mapping to its new place, so that the futexes in it are still found."""
+    """Resize or move a mapping.
+    A shared mapping is recorded at its new address, so that its futexes keep their keys.
+    """
     try:
         start = _remap(thread.real, address, size, new_size, flags, target)
     except Errno as error:
@@ -77,7 +82,7 @@ def sys_mremap(thread: Thread, address: int, size: int, new_size: int, flags: In
 
 
 def _remap(real: Tracee, address: int, size: int, new_size: int, flags: int, target: int) -> int:
-    """As in `Tracee.map`, neither the place nor the success depends on the host."""
+    """Call mremap so that, as in `Tracee.map`, neither the new address nor the outcome depends on the host."""
     may_move = flags & ~_MREMAP_DONTUNMAP == _MREMAP_MAYMOVE
     if may_move and (real.places_memory or (new_size > HUGE_PAGE - PAGE and flags == _MREMAP_MAYMOVE)):
         if flags == _MREMAP_MAYMOVE:
@@ -97,7 +102,7 @@ def _remap(real: Tracee, address: int, size: int, new_size: int, flags: int, tar
 
 
 def _record(thread: Thread, start: int, size: int, backing: object, offset: int = 0) -> int:
-    """Note a new mapping, which is shared unless `backing` is None, and forget those that it has replaced."""
+    """Record a new mapping, which is shared unless `backing` is None. Forget the mappings that it replaces."""
     space = thread.process.space
     end = start + -(-size // PAGE) * PAGE
     space.shared = [old for old in space.shared if not (start <= old.start and old.end <= end)]
@@ -110,7 +115,10 @@ def _record(thread: Thread, start: int, size: int, backing: object, offset: int 
 
 @system_call
 def sys_msync(thread: Thread, address: int, size: int, flags: Int) -> Blocking[int]:
-    """Find the files in the real mappings: munmap changes those without the simulator."""
+    """Sync the shared file mappings in a range. Only MS_SYNC does any work, as in Linux: mm/msync.c.
+
+    The files are looked up in the host's list of mappings, because the simulator does not see munmap.
+    """
     thread.real.call("msync", address, size, flags)  # on files in memory, this only checks the arguments
     for span, permissions, offset, _, inode, *name in thread.real.mappings() if flags & _MS_SYNC and size else ():
         start, end = (int(bound, 16) for bound in span.split("-"))
@@ -135,7 +143,7 @@ def sys_mincore(thread: Thread, address: int, size: int, vector: int) -> int:
 always("mlock mlock2 munlock mlockall munlockall", 0)
 always("get_mempolicy set_mempolicy mbind", -ENOSYS)  # as in a kernel without NUMA
 always("pkey_alloc", -ENOSPC)  # as on a processor without protection keys
-always("madvise", -EINVAL)  # the filter lets all advice pass that an ordinary user can give
+always("madvise", -EINVAL)  # all unprivileged advice passes the seccomp filter and never arrives here
 
 # System V shared memory.
 
@@ -158,6 +166,7 @@ def _attachments(kernel: "LinuxKernel", segment: Segment) -> int:
 
 
 def _segment(kernel: "LinuxKernel", segment_id: int) -> Segment:
+    """Look up a segment. IPC_RMID destroys a segment only after its last detach; see shmctl(2)."""
     for unused in [key for key, one in kernel.segments.items() if one.removed and not _attachments(kernel, one)]:
         kernel.real_files.release(kernel.segments.pop(unused).fd)
     if segment_id not in kernel.segments:

@@ -18,11 +18,13 @@ from sim.programs.linux.tasks import Thread
 if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
 
+# The default of /proc/sys/fs/pipe-max-size.
 _CAPACITY_MAX = 1 << 20
 _COUNT_MAX = (1 << 64) - 2
 
 
 def broken_pipe(thread: Thread) -> Errno:
+    """Send SIGPIPE to the writing thread, and return the error EPIPE for the caller to raise."""
     signals.send(thread.process, signals.from_process(thread.process, SIGPIPE), thread)
     return Errno(EPIPE)
 
@@ -55,7 +57,7 @@ class PipeEnd(File):
         super().__init__(kernel, node, flags)
         self.pipe = pipe
         self.path = f"pipe:[{node.number}]"
-        # A FIFO that has not had a writer yet does not report that the writer has hung up.
+        # A FIFO reports POLLHUP only after it has had a writer. Linux: fs/pipe.c:pipe_poll.
         self._writers_before = -1 if pipe.writers else pipe.opened_to_write
         if self.readable:
             pipe.readers.append(self)
@@ -87,6 +89,8 @@ class PipeEnd(File):
         pipe = self.pipe
         was_full = pipe.room < PIPE_BUF
         del pipe.data[:size]
+        # Writers are woken only if the pipe was full, which edge-triggered epoll can observe. Linux:
+        # fs/pipe.c:pipe_read.
         if was_full:
             pipe.notify(pipe.writers, POLLOUT)
 
@@ -97,7 +101,7 @@ class PipeEnd(File):
         if not pipe.readers:
             raise broken_pipe(thread)
         room = pipe.room
-        if room < min(len(data), PIPE_BUF):  # a small write is atomic
+        if room < min(len(data), PIPE_BUF):  # a write of at most PIPE_BUF bytes is atomic
             raise Errno(EAGAIN)
         pipe.data += data[:room]
         pipe.notify(pipe.readers, POLLIN)
@@ -107,6 +111,7 @@ class PipeEnd(File):
         return len(self.pipe.data)
 
     def pipe_size(self, wanted: int | None) -> int:
+        """Implement F_GETPIPE_SZ and F_SETPIPE_SZ. Sizes round up to a power of two. Linux: fs/pipe.c:pipe_set_size."""
         if wanted is not None:
             capacity = max(PIPE_BUF, 1 << (wanted - 1).bit_length())
             if not len(self.pipe.data) <= capacity <= _CAPACITY_MAX:
@@ -144,7 +149,7 @@ def sys_pipe(thread: Thread, address: int) -> int:
 
 
 def install_pair(thread: Thread, address: int, first: File, second: File, flags: int) -> int:
-    """Install both or neither: EMFILE and EFAULT come first."""
+    """Install both files or neither. EMFILE and EFAULT are detected before the first file is installed."""
     process = thread.process
     process.free_descriptor(process.free_descriptor() + 1)
     thread.write(address, INT.pack_array((0, 0)))
@@ -153,7 +158,10 @@ def install_pair(thread: Thread, address: int, first: File, second: File, flags:
 
 
 def open_fifo(thread: Thread, node: VNode, flags: int) -> Blocking[File]:
-    """Open a FIFO, and wait for its other end to be opened."""
+    """Open a FIFO, and wait until its other end is opened. See fifo(7).
+
+    The wait ends even if the other end has already been closed again. Linux: fs/pipe.c:wait_for_partner.
+    """
     pipe = thread.kernel.fifos.setdefault(node, Pipe())
     mode = flags & os.O_ACCMODE
     if mode == os.O_ACCMODE:

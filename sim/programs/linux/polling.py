@@ -34,7 +34,9 @@ if TYPE_CHECKING:
 
 EPOLLEXCLUSIVE = 1 << 28  # a Python that was built for an old C library lacks it
 _ADD, _DELETE, _MODIFY = 1, 2, 3
+# The longest chain of epoll instances that watch each other; see ELOOP in epoll_ctl(2).
 _NESTING_MAX = 5
+# Linux: POLLIN_SET, POLLOUT_SET and POLLEX_SET in fs/select.c.
 _SELECT_SETS = (POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI)  # what makes a descriptor of each set ready
 
 
@@ -47,7 +49,10 @@ def _after_ms(thread: Thread, ms: int) -> int | None:
 
 
 def _poll(thread: Thread, wanted: Sequence[tuple[int, int]], deadline: int | None) -> Blocking[list[int]]:
-    """Wait until one of the (fd, events) is ready, and return the events of each."""
+    """Wait until one of the (fd, events) pairs is ready, and return the ready events of each pair.
+
+    A negative descriptor is ignored, and a closed one reports POLLNVAL. Linux: fs/select.c:do_pollfd.
+    """
     files = thread.process.files
     while True:
         found, queues = [], []
@@ -69,7 +74,11 @@ def _poll(thread: Thread, wanted: Sequence[tuple[int, int]], deadline: int | Non
 def _timed(
     thread: Thread, address: int, kind: type[Timespec | Timeval], wait: Callable[[int | None], Blocking[int]]
 ) -> Blocking[int]:
-    """Wait for the time at `address`, and write back how much of it remains."""
+    """Wait with the timeout at `address`, and write back the remaining time.
+
+    The raw system calls all do this, although glibc hides it for ppoll and pselect. Linux:
+    fs/select.c:poll_select_finish.
+    """
     if not address:
         return (yield from wait(None))
     ns = to_ns(kind.unpack(thread.real.memory.read(address, kind.size)))
@@ -85,6 +94,7 @@ def _poll_array(thread: Thread, address: int, count: int, deadline: int | None) 
     if not 0 <= count <= thread.process.limits[RLIMIT_NOFILE][0]:
         raise Errno(EINVAL)
     array = list(Pollfd.layout.iter_unpack(thread.real.memory.read(address, Pollfd.size * count)))
+    # POLLERR and POLLHUP are always reported, whether or not they were requested; see poll(2).
     found = yield from _poll(thread, [(fd, events | POLLERR | POLLHUP) for fd, events, _ in array], deadline)
     answers = (Pollfd.layout.pack(fd, events, got) for (fd, events, _), got in zip(array, found, strict=True))
     thread.write(address, b"".join(answers))
@@ -139,7 +149,11 @@ def sys_pselect6(
 
 @dataclass(eq=False, slots=True)
 class Watch:
-    """An entry of an interest list. It lasts until its file is closed, which may be later than its descriptor."""
+    """An entry of an interest list.
+
+    It lasts until the open file description is closed, so a duplicate can keep it alive after its descriptor is closed;
+    see epoll(7).
+    """
 
     epoll: "Epoll"
     file: File
@@ -174,6 +188,11 @@ class Epoll(File):
         return POLLIN if any(watch.ready_events(thread) for watch in self.ready) else 0
 
     def collect(self, thread: Thread, count_max: int) -> list[bytes]:
+        """Return up to `count_max` events. Linux: fs/eventpoll.c:ep_send_events.
+
+        Each entry is polled again, because its event may be stale. A level-triggered entry then moves to the end of the
+        ready list, so that successive calls serve all ready files in turn.
+        """
         found: list[bytes] = []
         for watch in list(self.ready):
             if len(found) == count_max:
@@ -188,7 +207,11 @@ class Epoll(File):
         return found
 
     def levels(self, *, upwards: bool) -> "list[set[Epoll]]":
-        """Return this instance, then those that it watches (or that watch it), then theirs, and so on."""
+        """Return the nested epoll instances by level, starting with this instance.
+
+        Each level holds the instances that the previous level watches or, with `upwards`, that watch the previous
+        level.
+        """
         levels = [{self}]
         while levels[-1]:
             above = (watch.epoll for epoll in levels[-1] for watch in epoll.watches if isinstance(watch, Watch))
@@ -216,6 +239,7 @@ def sys_epoll_create1(thread: Thread, flags: Int) -> int:
 def sys_epoll_ctl(thread: Thread, epoll_fd: Int, operation: Int, fd: Int, address: int) -> int:
     event = EpollEvent(0, 0) if operation == _DELETE else thread.load(EpollEvent, address)
     container, file = thread.file(epoll_fd), thread.file(fd)
+    # Regular files and directories cannot be watched. Linux: fs/eventpoll.c:do_epoll_ctl.
     if not file.can_poll:
         raise Errno(EPERM)
     epoll = container.as_a(Epoll)
@@ -245,6 +269,7 @@ def sys_epoll_ctl(thread: Thread, epoll_fd: Int, operation: Int, fd: Int, addres
 
 @system_call
 def sys_epoll_wait(thread: Thread, fd: Int, address: int, count_max: Int, ms: Int) -> Blocking[int]:
+    """Wait for events. The call is never restarted after a signal handler, even with SA_RESTART; see signal(7)."""
     if count_max <= 0:
         raise Errno(EINVAL)
     epoll = thread.file(fd).as_a(Epoll)

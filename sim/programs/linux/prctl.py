@@ -1,4 +1,4 @@
-"""Every option of prctl(2), and what a node does with it."""
+"""Every option of prctl(2), and how the simulator handles it."""
 
 from collections.abc import Callable
 from errno import EINVAL, ENODEV, EPERM
@@ -73,6 +73,7 @@ def _set_subreaper(thread: Thread, value: int, _: int) -> int:
 
 
 def _set_timer_slack(thread: Thread, ns: int, _: int) -> int:
+    # The value 0 restores the default; see PR_SET_TIMERSLACK in prctl(2).
     thread.settings["timer slack"] = ns if ns > 0 else TIMER_SLACK
     return 0
 
@@ -156,7 +157,9 @@ OPTIONS: Final[dict[int, Option]] = {
 
 @system_call
 def sys_prctl(thread: Thread, number: Int, first: int, second: int) -> int:
-    """An option that is not in the table is newer than our kernel."""
+    """Run an option's handler.
+    An option that is not in the table fails with EINVAL, as on a kernel that predates it.
+    """
     option = OPTIONS.get(number)
     if option is None:
         raise Errno(EINVAL)

@@ -1,4 +1,7 @@
-"""The life of threads and processes: clone, execve, exit and wait."""
+"""The life cycle of threads and processes: clone, execve, exit and wait.
+
+Linux: kernel/fork.c, fs/exec.c and kernel/exit.c.
+"""
 
 import os
 import re
@@ -26,7 +29,7 @@ from sim.programs.linux.x86_64.abi import Sigaction
 from sim.programs.linux.x86_64.tracee import ARG_MAX
 
 THREADS_MAX: Final = 1_000
-"""The most threads on one node. Each is a real thread, so this also stops a fork bomb."""
+"""The maximum number of threads on one node. Each is a real thread, so this limit also stops a fork bomb."""
 
 # The flags of clone.
 _VM, _FS, _FILES, _SIGHAND, _VFORK, _PARENT, _THREAD = 0x100, 0x200, 0x400, 0x800, 0x4000, 0x8000, 0x1_0000
@@ -36,6 +39,7 @@ _OF_THREADS = _VM | _FS | _FILES | _SIGHAND | _THREAD
 _OPTIONAL = _SYSVSEM | _SETTLS | _PARENT_SETTID | _CHILD_CLEARTID | _DETACHED | _CHILD_SETTID
 _INTERPRETERS_MAX = 5
 _WINDOWS_LINE_ENDS = "has Windows line ends (CRLF), so its #! line ends in a carriage return; convert them to LF"
+# MAX_ARG_STRLEN, the limit for a single argument or variable; see execve(2).
 _ARGUMENT_BYTES_MAX = 128 << 10
 _WORD_OVERHEAD = 9  # an argument's pointer and its zero byte
 _WAIT_FOR_THREADS = -1 << 29  # __WNOTHREAD, __WALL and __WCLONE
@@ -43,6 +47,10 @@ _WAIT_FOR_THREADS = -1 << 29  # __WNOTHREAD, __WALL and __WCLONE
 
 @system_call
 def sys_clone(thread: Thread, flags: int, stack: int, parent_tid: int, child_tid: int, tls: int) -> Blocking[int]:
+    """Create a thread or a process. Only the flags of pthread_create, fork and vfork are supported.
+
+    Linux: kernel/fork.c:copy_process.
+    """
     kernel = thread.kernel
     parent = thread.process
     kind = flags & ~_OPTIONAL
@@ -72,6 +80,8 @@ def sys_clone(thread: Thread, flags: int, stack: int, parent_tid: int, child_tid
     kernel.runnable.append(child)
     thread.write_if_wanted(parent_tid if flags & _PARENT_SETTID else 0, INT.pack(child.tid))
     child.write_if_wanted(child_tid if flags & _CHILD_SETTID else 0, INT.pack(child.tid))
+    # The parent sleeps until the child calls execve or exits, and no signal handler interrupts that sleep. Linux:
+    # kernel/fork.c:wait_for_vfork_done.
     if flags & _VFORK:
         process.holds_parent = True
         yield from thread.block_until(lambda: not process.holds_parent, parent.waiters, on_signal=None)
@@ -102,6 +112,7 @@ def sys_execveat(thread: Thread, fd: Int, path: int, arguments: int, environment
     name = vfs.read_path(thread, path)
     if (flags or not name or fd != vfs.AT_FDCWD) and vfs.find(thread, fd, path, flags).kind == stat.S_IFLNK:
         raise Errno(ELOOP)
+    # A script's interpreter needs a path by which it can open the script; see execveat(2).
     if fd != vfs.AT_FDCWD and not name.startswith("/"):
         name = f"/dev/fd/{fd}/{name}".removesuffix("/")
     execute(thread, name, _read_words(thread, arguments), _read_words(thread, environment))
@@ -121,7 +132,11 @@ def _read_words(thread: Thread, address: int) -> list[bytes]:
 
 
 def _find_binary(thread: Thread, path: str, arguments: Sequence[bytes]) -> tuple[vfs.Regular, str, Sequence[bytes]]:
-    """Follow `#!` lines. Returns the ELF file, its path without links, and the arguments that it gets."""
+    """Follow `#!` lines. Return the ELF file, its path with symbolic links resolved, and its arguments.
+
+    Everything after the interpreter's name is one argument, even if it contains spaces. Only the first 256 bytes
+    (BINPRM_BUF_SIZE) are read. Linux: fs/binfmt_script.c:load_script.
+    """
     for _ in range(_INTERPRETERS_MAX):
         entry = vfs.resolve(thread, path)
         node = entry.existing()
@@ -130,7 +145,7 @@ def _find_binary(thread: Thread, path: str, arguments: Sequence[bytes]) -> tuple
         head = node.read(0, 256)
         if head.startswith(ELF_MAGIC):
             return node, entry.path, arguments
-        line = head[2:].partition(b"\n")[0].partition(b"\0")[0].strip(b" \t")  # a carriage return is no blank
+        line = head[2:].partition(b"\n")[0].partition(b"\0")[0].strip(b" \t")  # a carriage return is kept
         if not head.startswith(b"#!") or not line:
             raise Errno(ENOEXEC)
         interpreter = re.split(rb"[ \t]+", line, maxsplit=1)
@@ -142,7 +157,7 @@ def _find_binary(thread: Thread, path: str, arguments: Sequence[bytes]) -> tuple
 
 
 def _find_interpreter(thread: Thread, path: str) -> vfs.Regular:
-    """A program of the host finds its ELF interpreter there, even if that lies outside of the node's mounts."""
+    """Find the ELF interpreter. For a host program, fall back to the host's file system, even outside the mounts."""
     kernel = thread.kernel
     try:
         node: vfs.VNode | None = vfs.resolve(thread, path).existing()
@@ -156,6 +171,7 @@ def _find_interpreter(thread: Thread, path: str) -> vfs.Regular:
 
 
 def _become_only_thread(thread: Thread) -> None:
+    """End all other threads for execve. The caller takes over the pid. Linux: fs/exec.c:de_thread."""
     process = thread.process
     for other in [other for other in process.threads if other is not thread]:
         _end_thread(other)
@@ -169,6 +185,10 @@ def _become_only_thread(thread: Thread) -> None:
 
 
 def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: Sequence[bytes]) -> None:
+    """Replace the process's program. An empty argv becomes one empty string, as it does since Linux 5.18.
+
+    Linux: fs/exec.c:do_execveat_common and fs/exec.c:begin_new_exec.
+    """
     kernel, process = thread.kernel, thread.process
     binary, executable, arguments = _find_binary(thread, path, arguments or [b""])
     if sum(len(word) + _WORD_OVERHEAD for word in (*arguments, *environment)) > ARG_MAX - 32:
@@ -180,6 +200,7 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
             found = _find_interpreter(thread, program.interpreter)
             interpreter = loader.Executable(files.enter_context(found.mappable(stores=False)))
         _become_only_thread(thread)
+        # PR_SET_NO_NEW_PRIVS disables the set-user-ID and set-group-ID bits; see prctl(2).
         mode = 0 if thread.settings.get("no new privileges") else binary.attributes.mode
         own = thread.credentials = thread.credentials.after_exec(mode, *binary.owner(thread.credentials))
         try:
@@ -187,7 +208,7 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
             layout.prepare(thread.real, kernel.clock.fd)
             if not loader.load(thread.real, program, interpreter):
                 kernel.note_missed_traps(executable)
-        except Errno:  # this is behind the point of no return
+        except Errno:  # the old program is gone, so the error cannot be returned (fs/exec.c:bprm_execve)
             end_process(process, SIGSEGV)
             raise
     process.auxiliary_vector = loader.enter(
@@ -204,6 +225,8 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
         process.space.code.add(CodeMapping(*span, program.interpreter, found))
     process.has_executed = True
     thread.name = os.fsencode(os.path.basename(path))[: NAME_SIZE - 1]
+    # Ignored signals stay ignored, and handlers are reset. POSIX timers are deleted, but the timers of setitimer keep
+    # running. See execve(2).
     ignored = Sigaction(signals.SIG_IGN)
     process.actions = {number: ignored for number, old in process.actions.items() if old.sa_handler == signals.SIG_IGN}
     while process.timers:
@@ -214,6 +237,7 @@ def execute(thread: Thread, path: str, arguments: Sequence[bytes], environment: 
 
 
 def _release_parent(process: Process) -> None:
+    """Wake a parent that is waiting in vfork. Linux: kernel/fork.c:complete_vfork_done."""
     if process.holds_parent and process.parent is not None:
         wake_all(process.parent.waiters)
     process.holds_parent = False
@@ -250,6 +274,8 @@ def _end_thread(thread: Thread) -> None:
     thread.process.threads.remove(thread)
     if thread.real is not thread.process.real:
         thread.real.exit_thread()
+    # PR_SET_PDEATHSIG fires when the thread that created the child exits, even if its process lives on. Linux:
+    # kernel/exit.c:forget_original_parent.
     for child in [child for child in thread.process.children if child.parent_thread is thread]:
         child.parent_thread = thread.process.threads[0]
         signals.send(child, signals.from_process(thread.process, child.parent_death_signal))
@@ -265,7 +291,11 @@ def kill_threads(process: Process) -> None:
 
 
 def end_process(process: Process, status: int) -> None:
-    """End a process with a wait status: its exit code times 256, or the number of a signal."""
+    """End a process with a wait status: its exit code times 256, or the number of a signal.
+
+    The parent is notified last, so that the process's files and locks are released by the time that wait returns.
+    Linux: kernel/exit.c:do_exit.
+    """
     if process.status is not None:
         return
     process.status = status
@@ -287,7 +317,7 @@ def end_process(process: Process, status: int) -> None:
 
 
 def _give_up_children(process: Process) -> None:
-    """Hand the children to the nearest ancestor that is a subreaper, or else to init."""
+    """Reparent the children to the nearest subreaper ancestor, or to init. Linux: kernel/exit.c:find_new_reaper."""
     reaper = process.parent
     while reaper is not None and not (reaper.is_subreaper and reaper.status is None):
         reaper = reaper.parent
@@ -307,7 +337,11 @@ def _give_up_children(process: Process) -> None:
 
 
 def notify_parent(child: Process, status: int) -> None:
-    """Tell the parent that a child has ended, stopped or continued. Nobody needs to wait for an orphan."""
+    """Tell the parent that a child has exited, stopped or continued.
+
+    An exited child is reaped at once if it has no parent, or if the parent ignores SIGCHLD or has set SA_NOCLDWAIT.
+    Linux: kernel/signal.c:do_notify_parent and kernel/signal.c:do_notify_parent_cldstop.
+    """
     parent = child.parent
     has_ended = child.status is not None
     action = signals.DEFAULT if parent is None else parent.actions.get(SIGCHLD, signals.DEFAULT)
@@ -330,6 +364,7 @@ def _child_signal(child: Process, status: int) -> Siginfo:
 
 
 def _reap(child: Process) -> None:
+    """Remove a zombie. Its CPU time is added to the parent's RUSAGE_CHILDREN. Linux: kernel/exit.c:wait_task_zombie."""
     del child.kernel.processes[child.pid]
     if child.parent is not None:
         child.parent.children.remove(child)
@@ -340,7 +375,7 @@ def _reap(child: Process) -> None:
 
 
 def _wait(thread: Thread, pid: int, options: int) -> Blocking[tuple[Process, int] | None]:
-    """Return a child that `pid` selects, as for waitpid(2), and its wait status."""
+    """Return a child that `pid` selects, as in waitpid(2), and its wait status. Linux: kernel/exit.c:do_wait."""
     own = thread.process
     while True:
         children = [child for child in own.children if pid in (-1, child.pid) or child.group == (-pid or own.group)]
@@ -379,6 +414,7 @@ def sys_waitid(thread: Thread, kind: Int, number: Int, info: int, options: Int, 
     if kind not in selectors or not options & changes or (kind != os.P_ALL and number < (kind == os.P_PID)):
         raise Errno(EINVAL)
     found = yield from _wait(thread, selectors[kind], options)
+    # With WNOHANG and no child to report, Linux zeroes si_pid and si_signo; see waitid(2).
     signal = Siginfo(0) if found is None else _child_signal(*found)
     thread.write_if_wanted(info, signal.pack()[: Siginfo.fields["si_value"].offset + INT.size])  # up to si_status
     thread.write_if_wanted(usage, identity.rusage(0 if found is None else found[0].cpu_ns).pack())

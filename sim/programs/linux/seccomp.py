@@ -1,4 +1,4 @@
-"""A program's own seccomp filter. It is accepted and not enforced, and the run has a note on that. See seccomp(2)."""
+"""A program's own seccomp filter. It is accepted but not enforced, and the run's notes say so. See seccomp(2)."""
 
 import os
 from errno import EACCES, EINVAL, EOPNOTSUPP
@@ -32,7 +32,10 @@ def set_mode(thread: Thread, mode: int, address: int) -> int:
 
 
 def _add_filter(thread: Thread, flags: int, address: int) -> int:
-    """Servers probe with bad arguments first, so the errors come in the order of seccomp_set_mode_filter."""
+    """Accept a filter. Servers first probe with invalid arguments, so errors are checked in the same order as in Linux.
+
+    Linux: kernel/seccomp.c:seccomp_set_mode_filter.
+    """
     check_flags(flags, _TSYNC | _LOG | _SPEC_ALLOW | _NEW_LISTENER | _TSYNC_ESRCH)
     count, instructions = thread.load(USHORT, address), thread.load(ULONG, address + ULONG.size)
     if not 0 < count <= _INSTRUCTIONS_MAX:

@@ -12,6 +12,7 @@ from sim.programs.linux.tasks import Process, Thread
 _IPC_CREAT, _IPC_EXCL, _IPC_NOWAIT, _SEM_UNDO = 0o1000, 0o2000, 0o4000, 0o10000
 _IPC_RMID = 0
 _GETPID, _GETVAL, _GETALL, _GETNCNT, _GETZCNT, _SETVAL, _SETALL = range(11, 18)
+# Linux's defaults for SEMMNI, SEMMSL, SEMOPM and SEMVMX.
 _SETS_MAX = _SEMAPHORES_MAX = 32_000
 _OPERATIONS_MAX = 500
 _VALUE_MAX = 32_767
@@ -59,7 +60,10 @@ class SemaphoreSet:
         return 0
 
     def serve_waiting(self) -> None:
-        """Carry out what has become possible. A waiter so sees even a value that changes again before it runs."""
+        """Perform the waiting requests that can now succeed. Linux: ipc/sem.c:update_queue.
+
+        The waker performs them, so a waiter succeeds even if the value changes again before the waiter runs.
+        """
         index = 0
         while index < len(self.waiting):
             request = self.waiting[index]
@@ -71,6 +75,7 @@ class SemaphoreSet:
                 index = 0
 
     def assign(self, values: dict[int, int], pid: int) -> None:
+        """Implement SETVAL and SETALL, which also clear the SEM_UNDO adjustments of all processes; see semctl(2)."""
         if not all(0 <= value <= _VALUE_MAX for value in values.values()):
             raise Errno(ERANGE)
         for number, value in values.items():
@@ -81,7 +86,7 @@ class SemaphoreSet:
 
 
 def on_process_exit(process: Process) -> None:
-    """Take back the operations that had SEM_UNDO."""
+    """Undo the operations that had SEM_UNDO. Results are clamped to the valid range. Linux: ipc/sem.c:exit_sem."""
     for one in process.kernel.semaphore_sets.values():
         for number in [number for owner, number in one.adjustments if owner is process]:
             value = one.values[number] + one.adjustments.pop((process, number))
@@ -116,6 +121,7 @@ def sys_semget(thread: Thread, key: Int, count: Int, flags: Int) -> int:
 
 @system_call
 def sys_semtimedop(thread: Thread, set_id: Int, address: int, count: Int, timeout: int) -> Blocking[int]:
+    """Perform semaphore operations atomically. A signal, or a stop and continue, gives EINTR; see signal(7)."""
     if not 0 < count <= _OPERATIONS_MAX:
         raise Errno(E2BIG if count else EINVAL)
     request = Request(thread, list(Sembuf.unpack_array(thread.read(address, count * Sembuf.size))))

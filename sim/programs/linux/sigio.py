@@ -29,13 +29,13 @@ _CODES = {POLLIN: _POLL_IN, POLLOUT: _POLL_OUT, POLLERR: _POLL_ERR, POLLPRI: _PO
 
 @dataclass(eq=False, slots=True)
 class Owner:
-    """Who receives the signals of a file. While O_ASYNC is set, it watches the file as an epoll instance does."""
+    """The recipient of a file's signals. While O_ASYNC is set, it watches the file as an epoll instance does."""
 
     file: File
     kind: int = _F_OWNER_TID
     id: int = 0
     signal: int = 0
-    """What F_SETSIG has chosen. 0 stands for SIGIO without details."""
+    """The signal chosen with F_SETSIG. 0 means SIGIO without extra siginfo. Linux: fs/fcntl.c:send_sigio_to_task."""
     fd: int = -1
 
     def targets(self) -> list[tuple[Process, Thread | None]]:
@@ -60,7 +60,7 @@ class Owner:
         self.file.watches.pop(self, None)
 
     def _send_soon(self, signal: Siginfo) -> None:
-        """Send before any thread runs again, but not now: the signal may end a process in the middle of a call."""
+        """Send the signal before any thread runs again. Sending it now could end a process in the middle of a call."""
         kernel = self.file.kernel
         for process, thread in self.targets():
             kernel.clock.call_at(kernel.clock.now, partial(signals.send, process, signal, thread))
@@ -75,7 +75,7 @@ def _owner_of(file: File) -> Owner:
 
 
 def switch(file: File, fd: int, *, on: bool) -> None:
-    """Set or clear O_ASYNC. Signals name the descriptor through which it was set."""
+    """Set or clear O_ASYNC. The signals' si_fd is the descriptor through which O_ASYNC was set."""
     if on and not file.flags & os.O_ASYNC:
         owner = _owner_of(file)
         owner.fd = fd
@@ -96,7 +96,7 @@ def _change_owner(file: File, kind: int, number: int) -> int:
 
 
 def set_owner(thread: Thread, fd: int, argument: int) -> int:
-    """Take a process, or a process group as a negative number."""
+    """Implement F_SETOWN. The argument is a pid, or a negated process group id."""
     number = INT.unpack(UINT.pack(argument % (1 << 32)))
     return _change_owner(thread.file(fd), _F_OWNER_PGRP if number < 0 else _F_OWNER_PID, abs(number))
 

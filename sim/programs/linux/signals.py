@@ -1,4 +1,7 @@
-"""Signals. They are pending and blocked here, and reach a thread when one of its system calls returns."""
+"""Signal delivery. See signal(7).
+
+The simulator keeps the pending sets and the masks, and delivers a signal when a system call of the thread returns.
+"""
 
 import os
 from dataclasses import replace
@@ -33,7 +36,11 @@ def from_process(sender: Process, number: int, code: int = SI_USER) -> Siginfo:
 
 
 def _is_ignored(process: Process, number: int) -> bool:
-    """A container's first process gets only the signals that it handles, and SIGKILL and SIGSTOP from outside."""
+    """Return whether the signal would be discarded. Linux: kernel/signal.c:sig_task_ignored.
+
+    A container's pid 1 receives only the signals that it has a handler for, plus SIGKILL and SIGSTOP from outside the
+    container; see pid_namespaces(7).
+    """
     handler = process.actions.get(number, DEFAULT).sa_handler
     is_shielded = process.pid == INIT and number not in (SIGKILL, SIGSTOP)
     return handler == SIG_IGN or (handler == SIG_DFL and (is_shielded or number in _IGNORED_BY_DEFAULT))
@@ -49,8 +56,11 @@ def send(process: Process, signal: Siginfo, target: Thread | None = None) -> Non
     number = signal.si_signo
     if process.status is not None or not number or (target is not None and target.ended):
         return
+    # A sender outside the container has si_pid 0. Processes inside it cannot kill or stop their init.
     if process.pid == INIT and signal.si_pid and number in (SIGKILL, SIGSTOP):
         return
+    # SIGCONT and the stop signals cancel each other when they are sent, even if they are blocked or ignored. Linux:
+    # kernel/signal.c:prepare_signal.
     if number == SIGCONT:
         _continue(process)
     elif number in _STOPPING:
@@ -58,10 +68,12 @@ def send(process: Process, signal: Siginfo, target: Thread | None = None) -> Non
     bit = 1 << number - 1
     threads = [target] if target else process.threads
     takers = [thread for thread in threads if (~thread.mask | thread.awaited) & bit]
-    if takers and takers[0].mask & bit:  # it waits for the signal
+    if takers and takers[0].mask & bit:  # the thread waits for the signal in sigtimedwait
         target = takers[0]
         target.awaited = 0
         takers = []
+    # A blocked signal is queued even if it is ignored, because the handler may change before the signal is unblocked.
+    # Linux: kernel/signal.c:sig_ignored.
     if takers and _is_ignored(process, number):
         return
     if (
@@ -72,6 +84,7 @@ def send(process: Process, signal: Siginfo, target: Thread | None = None) -> Non
         _act_by_default(process, number)
         return
     pending = (target or process).pending
+    # Only real-time signals queue up. A standard signal is pending at most once. Linux: kernel/signal.c:legacy_queue.
     if number >= _FIRST_REAL_TIME or all(other.si_signo != number for other in pending):
         pending.append(signal)
     wake_all(takers[:1])
@@ -91,7 +104,10 @@ def _act_by_default(process: Process, number: int) -> None:
 
 
 def _is_orphaned(process: Process) -> bool:
-    """Return whether no shell could continue the process's group. A terminal's stop signals then do nothing."""
+    """Return whether the process group is orphaned, which means that no shell could continue it.
+
+    SIGTSTP, SIGTTIN and SIGTTOU then have no effect. Linux: kernel/exit.c:will_become_orphaned_pgrp.
+    """
     parents = (other.parent for other in process.kernel.processes.values() if other.group == process.group)
     return not any(one and one.group != process.group and one.session == process.session for one in parents)
 
@@ -105,7 +121,11 @@ def _continue(process: Process) -> None:
 
 
 def _take(thread: Thread, own: int, shared: int) -> Siginfo | None:
-    """Remove and return the lowest of the thread's pending signals in the set `own`, or else of the process's."""
+    """Remove and return the lowest-numbered pending signal, or None.
+
+    The thread's own signals in the set `own` come before the process's signals in the set `shared`. Linux:
+    kernel/signal.c:dequeue_signal.
+    """
     for pending, wanted in ((thread.pending, own), (thread.process.pending, shared)):
         candidates = [signal for signal in pending if wanted >> signal.si_signo - 1 & 1]
         if candidates:
@@ -114,7 +134,11 @@ def _take(thread: Thread, own: int, shared: int) -> Siginfo | None:
 
 
 def deliver(thread: Thread, result: int | None) -> None:
-    """Act on the thread's pending signals. `result` is that of the call which returns now, if one does."""
+    """Act on the thread's pending signals. `result` is the result of the system call that is returning, if any.
+
+    ERESTARTNOINTR always restarts the call. ERESTARTSYS restarts it unless a handler without SA_RESTART runs. Linux:
+    arch/x86/kernel/signal.c:handle_signal.
+    """
     process = thread.process
     if result == -ERESTARTNOINTR:
         thread.real.restart_call(thread.number)
@@ -147,12 +171,21 @@ def _restore_mask(thread: Thread) -> None:
 
 
 def hand_over(process: Process) -> None:
-    """Wake a thread for the process's pending signals, in case the one that was woken for them will not take them."""
+    """Wake a thread that can take the process's pending signals.
+
+    The thread that was first woken for them may have blocked them or exited since. Linux:
+    kernel/signal.c:retarget_shared_pending.
+    """
     if process.pending:
         wake_all([thread for thread in process.threads if thread.shared_signals()])
 
 
 def _enter_handler(thread: Thread, signal: Siginfo, action: Sigaction) -> None:
+    """Run a signal handler. If its stack frame cannot be written, SIGSEGV kills the process.
+
+    After sigsuspend or ppoll, the frame saves the mask from before that call, so that sigreturn restores it. Linux:
+    include/linux/sched/signal.h:sigmask_to_save.
+    """
     saved = thread.mask if thread.mask_to_restore is None else thread.mask_to_restore
     if not thread.real.enter_handler(signal.si_signo, signal.pack(), saved):
         processes.end_process(thread.process, SIGSEGV)
@@ -164,7 +197,10 @@ def _enter_handler(thread: Thread, signal: Siginfo, action: Sigaction) -> None:
 
 
 def raise_fault(thread: Thread, number: int) -> None:
-    """Handle a fault of the processor, such as SIGSEGV. It can be neither blocked nor ignored."""
+    """Deliver a CPU exception, such as SIGSEGV. If the signal is blocked or ignored, it kills the process.
+
+    Linux: kernel/signal.c:force_sig_info_to_task.
+    """
     action = thread.process.actions.get(number, DEFAULT)
     if action.sa_handler in (SIG_DFL, SIG_IGN) or thread.mask >> number - 1 & 1:
         processes.end_process(thread.process, number)
@@ -173,13 +209,17 @@ def raise_fault(thread: Thread, number: int) -> None:
 
 
 def read_mask(thread: Thread, address: int, size: int = 8) -> int:
+    """Read a signal set. SIGKILL and SIGSTOP cannot be blocked, and are silently removed; see sigprocmask(2)."""
     if size != 8:
         raise Errno(EINVAL)
     return thread.load(ULONG, address) & ~_UNBLOCKABLE
 
 
 def mask_during_call(thread: Thread, address: int, size: int) -> None:
-    """Replace the signal mask until the current call returns, unless `address` is NULL."""
+    """Replace the signal mask until the current call returns, unless `address` is NULL.
+
+    Linux: kernel/signal.c:set_user_sigmask.
+    """
     if address:
         mask = read_mask(thread, address, size)
         thread.mask_to_restore = thread.mask
@@ -201,6 +241,8 @@ def sys_rt_sigaction(thread: Thread, number: Int, new: int, old: int, size: int)
         if action.sa_handler not in (SIG_DFL, SIG_IGN) and replace(action, sa_mask=previous.sa_mask) != previous:
             thread.real.install_handler(number, action)
         process.actions[number] = action
+        # POSIX requires that ignoring a signal discards its pending instances, even blocked ones. Linux:
+        # kernel/signal.c:do_sigaction.
         if _is_ignored(process, number):
             _discard(process, number)
     thread.write_if_wanted(old, previous.pack())
@@ -223,7 +265,7 @@ def sys_rt_sigprocmask(thread: Thread, how: Int, new: int, old: int, size: int) 
 
 @system_call
 def sys_rt_sigreturn(thread: Thread) -> None:
-    """Return no result: all registers are those of the code that the handler had interrupted."""
+    """Return from a handler. There is no result, because all registers are restored to their interrupted values."""
     thread.mask = thread.real.leave_handler() & ~_UNBLOCKABLE
 
 
@@ -265,7 +307,7 @@ def sys_rt_sigtimedwait(thread: Thread, mask: int, info: int, timeout: int, size
 
 
 class SignalFd(File):
-    """See signalfd(2). It yields the signals of the thread that reads it."""
+    """See signalfd(2). A read returns the signals that are pending for the reading thread or its process."""
 
     mask = 0
 
@@ -282,7 +324,7 @@ class SignalFd(File):
 
 
 def _for_signalfd(signal: Siginfo) -> SignalfdSiginfo:
-    """Give each member of the union a field of its own."""
+    """Convert a siginfo, whose members share a union, to a signalfd record. Linux: fs/signalfd.c:signalfd_copyinfo."""
     record = SignalfdSiginfo(signal.si_signo, ssi_code=signal.si_code)
     if signal.si_code == SI_TIMER:
         record.ssi_tid = signal.si_pid
@@ -318,6 +360,10 @@ def _check_number(number: int) -> None:
 
 @system_call
 def sys_kill(thread: Thread, pid: Int, number: Int) -> int:
+    """Send a signal. The pid -1 selects all processes except init and the caller; see kill(2).
+
+    With -1, the call succeeds even if the caller may signal none of them. Linux: kernel/signal.c:kill_something_info.
+    """
     own, everyone = thread.process, thread.kernel.processes.values()
     if pid == INIT and INIT not in thread.kernel.processes:
         raise Errno(EPERM)  # init belongs to root
@@ -337,6 +383,7 @@ def sys_kill(thread: Thread, pid: Int, number: Int) -> int:
 
 
 def _may_signal(thread: Thread, target: Process, number: int) -> bool:
+    """SIGCONT may be sent to any process of the same session. Linux: kernel/signal.c:check_kill_permission."""
     is_own = target is thread.process or (number == SIGCONT and target.session == thread.process.session)
     return is_own or thread.credentials.may_signal(target.credentials)
 
@@ -372,7 +419,7 @@ def sys_tkill(thread: Thread, tid: Int, number: Int) -> int:
 def _read_queued(thread: Thread, receiver: int, number: int, address: int) -> Siginfo:
     signal = thread.load(Siginfo, address)
     if (signal.si_code >= 0 or signal.si_code == SI_TKILL) and receiver != thread.tid:
-        raise Errno(EPERM)  # only the kernel may claim these
+        raise Errno(EPERM)  # a program must not impersonate the kernel or kill; see rt_sigqueueinfo(2)
     _check_number(number)
     return replace(signal, si_signo=number)
 

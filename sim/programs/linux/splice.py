@@ -27,7 +27,7 @@ def _await_pipe(thread: Thread, end: PipeEnd, events: int, flags: int) -> Blocki
 
 
 def _between_pipes(thread: Thread, source: PipeEnd, target: PipeEnd, size: int, flags: int) -> Blocking[int]:
-    """Copy, and leave the data in the source."""
+    """Copy data from one pipe to another without consuming it."""
     if source.pipe is target.pipe:
         raise Errno(EINVAL)
     while True:  # the source may be drained during the wait for the target
@@ -64,7 +64,7 @@ def _into_pipe(
 def _out_of_pipe(
     thread: Thread, source: PipeEnd, target: File, offset: int | None, size: int, flags: int
 ) -> Blocking[int]:
-    """The pipe keeps what the target does not take."""
+    """Write a pipe's data to a file or socket. Data that the target does not accept stays in the pipe."""
     if target.flags & os.O_APPEND or not isinstance(target, RegularFile | Socket | Null):
         raise Errno(EINVAL)
     while True:
@@ -95,7 +95,7 @@ def _read_offset(thread: Thread, file: File, address: int) -> int | None:
 
 @system_call
 def sys_splice(thread: Thread, in_fd: Int, at: int, out_fd: Int, to: int, size: int, flags: Int) -> Blocking[int]:
-    """`at` and `to` point to offsets, or are NULL for the positions of the files."""
+    """Move data to or from a pipe. `at` and `to` point to offsets, or are NULL to use the file positions."""
     if not size:
         return 0
     check_flags(flags, _ALL_FLAGS)
@@ -127,7 +127,7 @@ def sys_tee(thread: Thread, in_fd: Int, out_fd: Int, size: int, flags: Int) -> B
 
 @system_call
 def sys_vmsplice(thread: Thread, fd: Int, vector: int, count: Int, flags: Int) -> Blocking[int]:
-    """The pipe gets a copy, so later stores to the program's memory do not show in it."""
+    """Copy between memory and a pipe. Unlike on Linux, later changes to the memory are not visible in the pipe."""
     check_flags(flags, _ALL_FLAGS)
     end, buffers = thread.file(fd).as_a(PipeEnd, EBADF), read_iovec(thread, vector, count)
     if not total_size(buffers):

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from sim.programs.linux.timers import IntervalTimer
 
 INIT: Final = 1
-"""The pid of a container's first process. On other nodes, no program can see the process that has it."""
+"""The pid of a container's first process. On other nodes, the process with this pid is invisible to programs."""
 PATH_MAX: Final = 4096
 NAME_SIZE: Final = 16
 """The bytes of a thread's name, with the final zero."""
@@ -59,10 +59,10 @@ class SharedMapping(NamedTuple):
 
 @dataclass(eq=False)
 class AddressSpace:
-    """What belongs to the memory of a process. Private mappings are left to the real kernel."""
+    """The simulator's state for a process's memory. Private mappings are left to the host kernel."""
 
     shared: list[SharedMapping] = field(default_factory=list)
-    """Latest last."""
+    """The shared mappings, oldest first."""
     aio_contexts: dict[int, "Context"] = field(default_factory=dict)
     code: MappedCode = field(default_factory=MappedCode)
     breakpoints: Breakpoints = field(default_factory=Breakpoints)
@@ -94,10 +94,10 @@ class Process:
         self.actions: dict[int, Sigaction] = {}
         self.pending: list[Siginfo] = []
         self.timers: dict[int, IntervalTimer] = {}
-        """Those of timer_create, by their id."""
+        """The timers of timer_create, by id."""
         self.itimers: dict[int, IntervalTimer] = {}
         self.cpu_alarms: dict[Alarm, tuple[Process | Thread, int]] = {}
-        """Each with the processor time, of the process or of a thread, at which it is due."""
+        """Maps each alarm to a process or thread, and to that owner's CPU time at which the alarm is due."""
         self.waiters: WaitQueue = {}
         """Threads that wait for a child of this process or for a signal."""
         self.limits = dict.fromkeys(range(16), (UNLIMITED, UNLIMITED))
@@ -125,6 +125,7 @@ class Process:
             self._inherit(parent)
 
     def _inherit(self, parent: "Process") -> None:
+        """Copy what fork(2) inherits. Pending signals, timers, record locks and CPU time are not inherited."""
         parent.children.append(self)
         self.group = parent.group
         self.session = parent.session
@@ -148,7 +149,7 @@ class Process:
 
     @property
     def parent_pid(self) -> int:
-        """In a container, 0 stands for a parent outside it."""
+        """The parent's pid. In a container, a parent outside the container appears as 0; see pid_namespaces(7)."""
         return self.parent.pid if self.parent else 0 if INIT in self.kernel.processes else INIT
 
     def free_descriptor(self, lowest: int = 0) -> int:
@@ -160,7 +161,7 @@ class Process:
         return fd
 
     def install(self, file: "File", flags: int = 0, lowest: int = 0) -> int:
-        """Give a file the lowest free descriptor. Of `flags`, O_CLOEXEC and O_NONBLOCK count."""
+        """Give a file the lowest free descriptor. Only O_CLOEXEC and O_NONBLOCK in `flags` have an effect."""
         file.references += 1
         try:
             fd = self.free_descriptor(lowest)
@@ -184,7 +185,7 @@ class Process:
 
 
 class Thread:
-    """A thread. Its handlers reach the program's memory through it, and block through it."""
+    """A thread. System call handlers use it to access the program's memory and to block."""
 
     def __init__(self, process: Process, real: Tracee, tid: int, credentials: Credentials) -> None:
         self.kernel = process.kernel
@@ -194,7 +195,7 @@ class Thread:
         self.credentials = credentials
         self.name = b""
         self.settings: dict[str, int] = {}
-        """What the program has set and can read back, such as the nice value. New threads inherit it."""
+        """Values that the program can set and read back, such as the nice value. New threads inherit them."""
         self.call: Blocking[int] | Blocking[None] | None = None
         """The handler of the call in which the thread is blocked, or its sleep while it spins."""
         self.number = 0
@@ -224,7 +225,7 @@ class Thread:
         return Ucred(self.process.pid, self.credentials.user.effective, self.credentials.group.effective)
 
     def charge(self, ns: int) -> None:
-        """Add processor time, and fire the alarms on it that are due."""
+        """Add CPU time, and fire the CPU-time alarms that are due."""
         process = self.process
         self.cpu_ns += ns
         process.cpu_ns += ns
@@ -239,7 +240,7 @@ class Thread:
             raise Errno(EBADF)
         return file
 
-    # Memory. What the program puts out goes into the digest. Structures do not: their padding is undefined.
+    # Memory. Data that the program outputs is added to the digest. Structures are not: their padding is undefined.
 
     def read(self, address: int, size: int) -> bytes:
         data = self.real.memory.read(address, size)
@@ -284,7 +285,8 @@ class Thread:
     def shared_signals(self) -> int:
         """Return the process's pending signals that go to this thread, because every older thread blocks them.
 
-        POSIX allows any thread, but Linux prefers the first one, and programs rely on its calls being interrupted.
+        POSIX allows any thread, but Linux prefers the main thread, and programs rely on that thread's calls being
+        interrupted. Linux: kernel/signal.c:complete_signal.
         """
         numbers = numbers_of(self.process.pending) & ~self.mask
         for older in self.process.threads if numbers else ():

@@ -43,7 +43,7 @@ class IntervalTimer:
         self._deadline = self.interval = self.overruns = 0
 
     def set(self, value: int, interval: int = 0, *, absolute: bool = False) -> None:
-        """Expire after `value` ns, or at that time. A value of 0 stops the timer."""
+        """Expire after `value` ns, or at the time `value` if `absolute` is set. A value of 0 disarms the timer."""
         if self._alarm is not None:
             self._timeline.cancel(self._alarm)
         self._alarm = None
@@ -57,7 +57,10 @@ class IntervalTimer:
                 self._alarm = self._timeline.call_at(self._deadline, self._expire)
 
     def remaining(self, least: int = 1) -> int:
-        """Return 0 only if the timer is stopped."""
+        """Return the time until expiry. An armed timer reports at least `least`, because 0 means disarmed.
+
+        Linux: kernel/time/itimer.c:itimer_get_remtime.
+        """
         return 0 if self._alarm is None else max(self._deadline - self._timeline.now(), least)
 
     def as_itimerspec(self) -> Itimerspec:
@@ -99,7 +102,7 @@ def _itimer(thread: Thread, which: int) -> IntervalTimer:
 
 
 def _running_thread(process: Process, number: int) -> Thread | None:
-    """Return the thread that has used up the time, if it takes the signal. Profilers rely on that."""
+    """Return the thread that consumed the CPU time, unless it blocks the signal. Profilers rely on this choice."""
     thread = process.kernel.current
     return thread if thread in process.threads and not thread.mask >> number - 1 & 1 else None
 
@@ -107,6 +110,7 @@ def _running_thread(process: Process, number: int) -> Thread | None:
 @system_call
 def sys_setitimer(thread: Thread, which: Int, new: int, old: int) -> int:
     timer = _itimer(thread, which)
+    # Linux treats a NULL `new` as a request to disarm the timer; see setitimer(2).
     value, interval = _value_and_interval(thread.load(Itimerval, new)) if new else (0, 0)
     thread.write_if_wanted(old, timer.as_itimerval().pack())
     timer.set(value, interval)
@@ -121,7 +125,10 @@ def sys_getitimer(thread: Thread, which: Int, address: int) -> int:
 
 @system_call
 def sys_alarm(thread: Thread, seconds: Int) -> int:
-    """Return the seconds that were left, rounded, and at least 1 if the timer was running."""
+    """Return the seconds left on the previous alarm, rounded. The result is at least 1 if an alarm was pending.
+
+    Linux: kernel/time/itimer.c:alarm_setitimer.
+    """
     timer = _itimer(thread, ITIMER_REAL)
     remaining = timer.remaining()
     timer.set(seconds % (1 << 32) * SECOND)
@@ -136,6 +143,7 @@ def sys_timer_create(thread: Thread, clock_id: Int, event_address: int, address:
     process = thread.process
     timeline = timeline_of(thread, clock_id)
     timer_id = max(process.timers, default=-1) + 1
+    # Without a sigevent, the timer sends SIGALRM with its id as the value; see timer_create(2).
     event = thread.load(Sigevent, event_address) if event_address else Sigevent(timer_id, SIGALRM, _SIGEV_SIGNAL, 0)
     how = event.sigev_notify
     target = None
@@ -148,7 +156,7 @@ def sys_timer_create(thread: Thread, clock_id: Int, event_address: int, address:
     signal = Siginfo(event.sigev_signo, si_code=SI_TIMER, si_pid=timer_id, si_value=event.sigev_value)
 
     def expire(count: int) -> None:
-        """A timer has at most one pending signal, which counts further expirations as overruns."""
+        """A timer has at most one pending signal. Further expirations count as overruns; see timer_getoverrun(2)."""
         pending = (target or process).pending
         last = replace(signal, si_uid=timer.overruns)
         timer.overruns = min(timer.overruns + count if last in pending else count - 1, _OVERRUNS_MAX)
@@ -213,6 +221,8 @@ class TimerFd(File):
         self._expirations = 0
         self._is_cancelled = False
         self.kernel.clock.on_step.pop(self, None)
+        # TFD_TIMER_CANCEL_ON_SET applies only to an absolute wall-clock timer. A step of the clock then makes the next
+        # read fail with ECANCELED. Linux: fs/timerfd.c:timerfd_setup_cancel.
         if self._is_realtime and flags == TIMER_ABSTIME | _TFD_TIMER_CANCEL_ON_SET:
             self.kernel.clock.on_step[self] = self._cancel
         self.timer.set(value, interval, absolute=bool(flags & TIMER_ABSTIME))

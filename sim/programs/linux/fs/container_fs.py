@@ -84,7 +84,7 @@ class ContainerRoot:
                 self._mark(self.directory(path), path, read_only=False)
 
     def directory(self, path: str) -> Directory:
-        """Return the directory at a path, after making what is missing."""
+        """Return the directory at a path. Create any missing directories."""
         directory, name, node, _ = self._place(path)
         if node is None:
             attributes = Attributes(stat.S_IFDIR | 0o755, owner=ROOT)
@@ -160,7 +160,7 @@ class ContainerRoot:
 
 
 def _original_of(bind: Bind) -> Original:
-    """As in Docker, a source that is missing is an empty folder."""
+    """Return the source of a bind mount. As in Docker, a missing source is an empty directory."""
     if os.path.exists(bind.source):
         original: Original = OnHost(os.path.realpath(bind.source), CHANGED_BY_RUNS)
     elif bind.source:

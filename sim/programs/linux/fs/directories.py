@@ -1,4 +1,4 @@
-"""The calls on names and attributes of files: stat, mkdir, link, unlink, rename, chmod and their relatives."""
+"""The system calls on file names and attributes: stat, mkdir, link, unlink, rename, chmod and related calls."""
 
 import os
 import stat
@@ -60,6 +60,10 @@ def _place(thread: Thread, fd: int, address: int) -> Entry:
 
 
 def _before_change(thread: Thread, directory: Directory) -> None:
+    """Check that the directory's entries may be changed. A removed directory accepts no new entries.
+
+    Linux: fs/namei.c:may_create.
+    """
     if not directory.links:
         raise Errno(ENOENT)
     directory.require(thread.credentials, os.W_OK | os.X_OK)
@@ -82,9 +86,12 @@ def create(thread: Thread, entry: Entry, mode: int, target: str = "") -> VNode:
         raise Errno(ENOENT)
     _before_change(thread, entry.directory)
     now = thread.kernel.clock.realtime()
+    # The umask does not apply to a symbolic link, whose mode is always 0777; see symlink(7).
     mode = mode if target else mode & ~thread.process.umask
     caller = thread.credentials
     group = caller.group.files
+    # In a set-group-ID directory, new files inherit the group, and new directories also inherit the bit. Linux:
+    # fs/inode.c:inode_init_owner.
     if entry.directory.attributes.mode & stat.S_ISGID:
         _, group = entry.directory.owner(caller)
         mode |= stat.S_ISGID if stat.S_ISDIR(mode) else 0
@@ -106,6 +113,7 @@ def sys_mkdirat(thread: Thread, fd: Int, address: int, mode: Int) -> int:
 
 @system_call
 def sys_mknodat(thread: Thread, fd: Int, address: int, mode: Int) -> int:
+    """Create a regular file, FIFO or socket file. The type 0 means a regular file. Linux: fs/namei.c:may_mknod."""
     kind = stat.S_IFMT(mode & 0xFFFF) or stat.S_IFREG
     if kind not in (stat.S_IFREG, stat.S_IFIFO, stat.S_IFSOCK):
         raise Errno(EPERM if kind in (stat.S_IFCHR, stat.S_IFBLK, stat.S_IFDIR) else EINVAL)
@@ -124,6 +132,7 @@ def sys_symlinkat(thread: Thread, target_address: int, fd: Int, address: int) ->
 
 @system_call
 def sys_linkat(thread: Thread, old_fd: Int, old: int, new_fd: Int, new: int, flags: Int) -> int:
+    """Create a hard link. A directory or an already deleted file cannot be linked. Linux: fs/namei.c:vfs_link."""
     check_flags(flags, AT_SYMLINK_FOLLOW | AT_EMPTY_PATH)
     node = vfs.find(thread, old_fd, old, flags | (0 if flags & AT_SYMLINK_FOLLOW else AT_SYMLINK_NOFOLLOW))
     entry = _place(thread, new_fd, new)
@@ -144,6 +153,10 @@ def sys_linkat(thread: Thread, old_fd: Int, old: int, new_fd: Int, new: int, fla
 
 
 def _check_removal(thread: Thread, entry: Entry, *, as_directory: bool) -> VNode:
+    """Check that an entry may be removed or replaced. Linux: fs/namei.c:may_delete.
+
+    In a sticky directory, only the owner of the file or of the directory may do so.
+    """
     node = entry.existing()
     _before_change(thread, entry.directory)
     is_sticky = entry.directory.attributes.mode & stat.S_ISVTX
@@ -162,7 +175,7 @@ def _check_empty(node: VNode | None) -> None:
 
 
 def _opened_at(entry: Entry, node: VNode) -> "list[StoredFile]":
-    """Return the open files that were reached by this name. A directory has only one."""
+    """Return the open files that were opened by this name. A directory has only one name, so all its files match."""
     is_directory = isinstance(node, Directory)
     return [file for file in node.open_files if not file.is_deleted and (is_directory or file.entry[:2] == entry[:2])]
 
@@ -178,6 +191,7 @@ def sys_unlinkat(thread: Thread, fd: Int, address: int, flags: Int) -> int:
     check_flags(flags, AT_REMOVEDIR)
     entry = _place(thread, fd, address)
     if entry.name in _DOTS:
+        # Linux: fs/namei.c:do_unlinkat and fs/namei.c:do_rmdir.
         raise Errno(EISDIR if not flags else EINVAL if entry.name == "." else ENOTEMPTY)
     node = _check_removal(thread, entry, as_directory=bool(flags))
     _check_empty(node)
@@ -191,6 +205,7 @@ def sys_unlinkat(thread: Thread, fd: Int, address: int, flags: Int) -> int:
 
 @system_call
 def sys_renameat2(thread: Thread, old_fd: Int, old: int, new_fd: Int, new: int, flags: Int) -> int:
+    """Rename a file. Programs can observe the order of the checks. Linux: fs/namei.c:do_renameat2."""
     if flags not in (0, _RENAME_NOREPLACE, _RENAME_EXCHANGE):
         raise Errno(EINVAL)
     source = _place(thread, old_fd, old)
@@ -207,8 +222,10 @@ def sys_renameat2(thread: Thread, old_fd: Int, old: int, new_fd: Int, new: int, 
     is_directory = isinstance(node, Directory)
     if target.wants_directory and not is_directory:
         raise Errno(ENOTDIR)
+    # A directory cannot move into its own subtree, and nothing can replace one of its own ancestors.
     if node in target.directory.lineage() or target.node in source.directory.lineage():
         raise Errno(EINVAL if node in target.directory.lineage() else ENOTEMPTY)
+    # If both names are links to the same file, the call does nothing and both names remain; see rename(2).
     if node is target.node:
         return 0
     _check_removal(thread, source, as_directory=is_directory)
@@ -243,7 +260,7 @@ def _after_move(thread: Thread, node: VNode, source: Entry, target: Entry) -> in
     return _after_change(thread, node, source.directory, target.directory)
 
 
-# Looking.
+# Reading attributes and directories.
 
 
 @system_call
@@ -300,7 +317,11 @@ def sys_fstatfs(thread: Thread, fd: Int, address: int) -> int:
 
 
 def listing(thread: Thread, directory: Directory) -> list[str]:
-    """Return a directory's names in an order that depends on the seed, as it depends on a hash seed on ext4."""
+    """Return a directory's names in an order that depends on the seed.
+
+    On ext4 the order depends on a random hash seed, so programs must not rely on it. A removed directory gives ENOENT.
+    Linux: fs/readdir.c:iterate_dir.
+    """
     if not directory.links:
         raise Errno(ENOENT)
     salt = thread.kernel.listing_salt
@@ -311,7 +332,10 @@ def listing(thread: Thread, directory: Directory) -> list[str]:
 
 
 def records(directory: Directory, names: list[str], position: int, size_max: int) -> tuple[bytes, int]:
-    """Return the `linux_dirent64` records from `position` on, and the position after them."""
+    """Return the `linux_dirent64` records from `position` on, and the position after them.
+
+    If the buffer is too small even for the first record, raise EINVAL; see getdents(2).
+    """
     result = bytearray()
     for name in names[position:]:
         node = directory if name == "." else directory.parent if name == ".." else directory.lookup(name)
@@ -351,7 +375,7 @@ def sys_fchdir(thread: Thread, fd: Int) -> int:
 
 @system_call
 def sys_chroot(thread: Thread, path: int) -> int:
-    """Entrypoints change their user with `chroot --userspec=USER /`."""
+    """Accept only the current root, because container entrypoints change user with `chroot --userspec=USER /`."""
     if not thread.credentials.effective & CAP_SYS_CHROOT:
         raise Errno(EPERM)
     if vfs.find(thread, AT_FDCWD, path) is not thread.kernel.root:
@@ -379,7 +403,7 @@ def sys_umask(thread: Thread, mask: Int) -> int:
 
 
 def _changing(thread: Thread, entry: Entry, event: int, *, is_allowed: bool) -> Attributes:
-    """Return attributes that the caller is about to change."""
+    """Check that a file's attributes may be changed, update its ctime, notify inotify, and return the attributes."""
     node = entry.existing()
     if node.read_only or not is_allowed:
         raise Errno(EROFS if node.read_only else EPERM)
@@ -392,6 +416,7 @@ def _chmod(thread: Thread, entry: Entry, mode: int) -> int:
     node = entry.existing()
     caller = thread.credentials
     attributes = _changing(thread, entry, inotify.IN_ATTRIB, is_allowed=node.obeys(caller))
+    # The set-group-ID bit is silently cleared if the caller is not in the file's group; see chmod(2).
     if not (caller.is_in_group(node.owner(caller)[1]) or caller.effective & CAP_FSETID):
         mode &= ~stat.S_ISGID
     attributes.mode = stat.S_IFMT(attributes.mode) | mode & 0o7777
@@ -409,7 +434,10 @@ def sys_fchmod(thread: Thread, fd: Int, mode: Int) -> int:
 
 
 def _chown(thread: Thread, entry: Entry, user: int, group: int) -> int:
-    """Without a privilege, only the owner may change the group, and only to one of its own."""
+    """Change the owner and group. Without CAP_CHOWN, the owner may only change the group, to one of its own groups.
+
+    Linux: fs/attr.c:chown_ok and fs/attr.c:chgrp_ok.
+    """
     node = entry.existing()
     caller = thread.credentials
     old = node.owner(caller)
@@ -421,6 +449,7 @@ def _chown(thread: Thread, entry: Entry, user: int, group: int) -> int:
     if is_asked:
         attributes.owner = new
     if not isinstance(node, Directory):
+        # Linux clears these bits even for root, and even if neither id changes. Linux: fs/open.c:chown_common.
         attributes.mode &= ~(stat.S_ISUID | (stat.S_ISGID if attributes.mode & stat.S_IXGRP else 0))
     return 0
 
@@ -445,7 +474,11 @@ def sys_utimensat(thread: Thread, fd: Int, path: int, address: int, flags: Int) 
 
 
 def _set_times(thread: Thread, entry: Entry, given: list[Timespec] | None) -> int:
-    """Set the times of access and modification; None means now. To inotify, setting just one is a read or a write."""
+    """Set the access and modification times. None means the current time. See utimensat(2).
+
+    inotify reports a change of only one time as IN_ACCESS or IN_MODIFY. Linux:
+    include/linux/fsnotify.h:fsnotify_change.
+    """
     node = entry.existing()
     access, modification = given or (Timespec(0, _UTIME_NOW),) * 2
     if not all(0 <= time.tv_nsec < SECOND or time.tv_nsec in (_UTIME_NOW, _UTIME_OMIT) for time in given or ()):
@@ -454,7 +487,7 @@ def _set_times(thread: Thread, entry: Entry, given: list[Timespec] | None) -> in
     sets_modification = modification.tv_nsec != _UTIME_OMIT
     event = (inotify.IN_ACCESS if sets_access else 0) | (inotify.IN_MODIFY if sets_modification else 0)
     is_allowed = node.obeys(thread.credentials)
-    if not is_allowed and access.tv_nsec == modification.tv_nsec == _UTIME_NOW:  # whoever may write may touch
+    if not is_allowed and access.tv_nsec == modification.tv_nsec == _UTIME_NOW:  # write access is enough
         node.require(thread.credentials, os.W_OK)
         is_allowed = True
     event = inotify.IN_ATTRIB if sets_access and sets_modification else event
@@ -468,7 +501,7 @@ def _set_times(thread: Thread, entry: Entry, given: list[Timespec] | None) -> in
 
 
 def _register_extended_attributes(name: str, result: int) -> None:
-    """Answer as a file system without extended attributes does, once the file is found."""
+    """Register calls that look up the file, and then behave like a file system without extended attributes."""
 
     def by_path(thread: Thread, path: int, flags: int = 0) -> int:
         vfs.find(thread, AT_FDCWD, path, flags)

@@ -1,7 +1,8 @@
-"""The nodes of the simulated disk, which programs see at /data. `machine/file_system.py` has the disk's rules.
+"""The inodes of the simulated disk, which programs see at /data. `machine/file_system.py` has the disk's rules.
 
-A mapped file has a mirror: a memfd that programs map. What they store there is collected into the page cache when the
-file is read or synced, at a crash, and every few seconds. From there it is written back like any other write.
+A memory-mapped file has a mirror: a memfd that programs map in its place. Stores (writes through the mapping) are
+copied from the mirror to the page cache when the file is read or synced, at a crash, and every few seconds. From the
+page cache they are written back like any other write.
 """
 
 import os
@@ -37,19 +38,19 @@ if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
 
 FILE_BYTES_MAX: Final = 1 << 30
-"""How far into a file data can be written. The simulated disk holds all bytes up to the last one in memory."""
+"""The largest file offset at which data can be written. The simulated disk keeps all bytes before it in memory."""
 _MIRROR_PIECE_BYTES = 1 << 20
 _SPARSE_BYTES_MAX = 1 << 44
 _EXT4 = 0xEF53
 _COLLECTION_INTERVAL = (1 * SECOND, 5 * SECOND)
 """With the disk's writeback, a store is durable after at most 35 s, as on Linux."""
 _STAT_COLLECTS_BYTES_MAX = 4 << 20
-"""`stat` looks for stores, which set the time, only in a mapping that is quick to compare."""
+"""Stores update a file's mtime, but `stat` looks for them only in files up to this size, which are quick to compare."""
 _BUS_ADRERR = 2
 
 
 class AccessObserver(Protocol):
-    """Hears of everything that programs learn from the disk, before they learn it. Names are those on the disk."""
+    """Is notified before a program observes any state of the disk. Names are the names on the disk."""
 
     def on_lookup(self, name: str) -> None: ...
     def on_listing(self, prefix: str) -> None: ...
@@ -60,7 +61,7 @@ class AccessObserver(Protocol):
 
 
 class DiskFileSystem:
-    """The mounted disk. `attributes` are by inode number; they outlive the node, and no crash undoes their changes."""
+    """The mounted disk. `attributes` are keyed by inode number. They survive restarts, and no crash reverts them."""
 
     device = 3
     file_bytes_max = FILE_BYTES_MAX
@@ -86,7 +87,7 @@ class DiskFileSystem:
         self._link_counts = Counter(self.disk.volume.files.values())
 
     def mount(self, parent: Directory, name: str, prefix: str = "") -> "DiskDirectory":
-        """Show the disk's names that begin with `prefix`. That of a volume is its absolute path, with a slash."""
+        """Mount the disk's names that begin with `prefix`. A volume's prefix is its absolute path plus a slash."""
         key = -zlib.crc32(os.fsencode(prefix))  # inodes count from 1
         attributes = self._attributes.setdefault(key, Attributes(stat.S_IFDIR | 0o700))
         root = DiskDirectory(self, None, attributes, parent, name)
@@ -95,7 +96,7 @@ class DiskFileSystem:
         return root
 
     def node(self, inode: Inode, directory: "DiskDirectory", name: str, attributes: Attributes | None = None) -> VNode:
-        """Return the one node of an inode. `attributes` are given for a new one."""
+        """Return the unique VNode of an inode. `attributes` are given for a newly created inode."""
         node = self.nodes.get(inode)
         if node is None:
             if attributes is not None:
@@ -118,13 +119,16 @@ class DiskFileSystem:
         return node
 
     def free_number(self, number: int) -> None:
-        """Let a new file have a deleted one's number. Without a journal, a power cut could leave both files."""
+        """Allow a deleted file's inode number to be reused.
+
+        This needs a journal: without one, a power failure could leave both the old and the new file with that number.
+        """
         if self.files.promises.journal:
             heappush(self._free_numbers, number)
 
     @contextmanager
     def changing(self) -> Iterator[FileSystem]:
-        """Provide the disk for one change. A crash can land between this call and the next one."""
+        """Provide the disk for one modification. A crash can happen between this system call and the next."""
         if self.observer is not None:
             self.observer.on_change()
         self.kernel.clock.let_simulation_catch_up()
@@ -136,7 +140,7 @@ class DiskFileSystem:
             raise Errno(errno_of(error)) from None
 
     def await_syncs(self, thread: Thread, name: str, start: Callable[[], Sequence[Sync]]) -> Blocking[bool]:
-        """Start syncs, and wait without regard to signals. Returns whether one has failed."""
+        """Start syncs and wait for them, uninterruptibly as on Linux. Return True if any sync failed."""
         if self.on_store is not None:
             self.collect_stores()
         syncs = start()
@@ -183,7 +187,7 @@ class DiskFileSystem:
 
 
 class DiskFile(Regular):
-    """A regular file. `name` is the one on the disk by which it was last reached."""
+    """A regular file. `name` is the name on the disk by which the file was last accessed."""
 
     name = ""
     is_on_disk = True
@@ -281,16 +285,21 @@ class DiskFile(Regular):
         yield self._mirror
 
     def collect_stores(self, start: int = 0, end: int = _SPARSE_BYTES_MAX) -> None:
-        """Collect at least a range. `on_store` never sees only a part of the stores, because no kill leaves that."""
+        """Collect the stores in at least this range.
+
+        If `on_store` is set, collect all stores, because killing a process never leaves only some of its stores in the
+        file.
+        """
         if self._system.on_store is None:
             self.write_stores(start, end)
         elif self._known is not None:
             self._system.collect_stores()
 
     def write_stores(self, start: int = 0, end: int = _SPARSE_BYTES_MAX) -> bool:
-        """Bring the stores in a range into the page cache, and return whether there were any.
+        """Copy the stores in a range to the page cache, and return whether there were any.
 
-        A store into a hole on a full disk raises SIGBUS only now, because the simulator could not see it before.
+        On a full disk, a store into a hole raises SIGBUS. Linux does so at the store, but the simulator can do so only
+        now, when it first sees the store.
         """
         system = self._system
         if self._known is None or system.disk.faults.read_only_tokens:
@@ -337,7 +346,9 @@ class DiskFile(Regular):
         self.free_if_unused()
 
     def free_if_unused(self) -> None:
-        """Forget a file without a name or a descriptor. Its mappings keep the mirror's memory, and its number."""
+        """Forget a file that has no links and is not open.
+        Existing mappings keep the mirror's memory and inode number.
+        """
         if self.open_files or self.links:
             return
         self._system.nodes.pop(self._inode, None)
@@ -373,7 +384,7 @@ class DiskDirectory(Directory):
 
     @property
     def prefix(self) -> str:
-        """What the disk's names of this directory's entries begin with."""
+        """The common prefix of this directory's entries in the disk's names."""
         directory = self
         below = ""
         while isinstance(directory.parent, DiskDirectory) and not directory.mount_prefix:

@@ -1,4 +1,4 @@
-"""Open regular files, and the calls on their content: open, positioned reads and writes, sizes and syncs."""
+"""Open regular files, and the system calls on their content: open, positioned I/O, truncation and syncs."""
 
 import os
 import stat
@@ -46,7 +46,7 @@ _SYNC_FILE_RANGE_FLAGS = 7
 
 
 class StoredFile(File):
-    """An open regular file or directory. `entry` is the name by which it was opened, and follows renames."""
+    """An open regular file or directory. `entry` is the name by which it was opened, and is updated on a rename."""
 
     can_poll = False
     is_deleted = False
@@ -74,7 +74,10 @@ class StoredFile(File):
         self.node.on_close()
 
     def sync(self, thread: Thread, span: range | None = None) -> Blocking[int]:
-        """Fail if any sync of the file has failed since the last one through this description, as Linux does."""
+        """Sync the file. Fail if any writeback of the file has failed since the last sync through this description.
+
+        Each open file description reports an error once. Linux: mm/filemap.c:file_check_and_advance_wb_err.
+        """
         if isinstance(self.node, MemoryFile) and self.node.links:
             self.kernel.observer.on_sync_in_memory(self.path)
         has_failed = yield from self.node.sync(thread, span)
@@ -101,7 +104,10 @@ class RegularFile(StoredFile):
         return data
 
     def _check_alignment(self, offset: int, size: int) -> None:
-        """O_DIRECT takes whole sectors only. It promises no durability, so the data still goes to the page cache."""
+        """Require sector alignment for O_DIRECT; see open(2).
+
+        O_DIRECT does not guarantee durability, so the simulator still puts the data in the page cache.
+        """
         if self.flags & os.O_DIRECT and (offset | size) % SECTOR and self.node.is_on_disk:
             raise Errno(EINVAL)
 
@@ -114,7 +120,12 @@ class RegularFile(StoredFile):
         return self.write_at(thread, None, data)
 
     def write_at(self, thread: Thread, offset: int | None, data: bytes, *, durably: bool = False) -> Blocking[int]:
-        """Write at an offset, or with None at the position, which then moves."""
+        """Write at `offset`. If `offset` is None, write at the file position and advance it.
+
+        With O_APPEND, Linux appends even if an offset is given; see BUGS in pwrite(2). A write that crosses
+        RLIMIT_FSIZE is shortened, and fails only if it starts at or beyond the limit. Linux:
+        fs/read_write.c:generic_write_check_limits.
+        """
         if not data:
             return 0
         start = self.node.size() if self.flags & os.O_APPEND else self.position if offset is None else offset
@@ -124,12 +135,17 @@ class RegularFile(StoredFile):
         self.report(inotify.IN_MODIFY)
         if offset is None:
             self.position = start + count
+        # O_SYNC includes the O_DSYNC bit. Only the written range is synced. Linux:
+        # include/linux/fs.h:generic_write_sync.
         if durably or self.flags & os.O_DSYNC:
             return (yield from self.sync(thread, range(start, start + count))) or count
         return count
 
     def seek(self, offset: int, whence: int) -> int:
-        """Like a file system that does not track holes, report one hole: at the end."""
+        """Move the file position. For SEEK_DATA and SEEK_HOLE, the only hole is at the end of the file.
+
+        lseek(2) allows this for file systems that do not track holes. Linux: fs/read_write.c:generic_file_llseek_size.
+        """
         size = self.node.size() if whence >= os.SEEK_END else 0  # `sim crash` notes who asks for a size
         if whence >= os.SEEK_DATA and not 0 <= offset < size:
             raise Errno(ENXIO)
@@ -157,13 +173,14 @@ class OpenDirectory(StoredFile):
         if not 0 <= position < 1 << 63:
             raise Errno(EINVAL)
         self.position = position
+        # rewinddir(3) must show the directory's current content.
         if not position:
             self.listing = None
         return position
 
 
 def _check_size(thread: Thread, size: int) -> int:
-    """Enforce RLIMIT_FSIZE, and return it."""
+    """Return RLIMIT_FSIZE. If `size` exceeds it, send SIGXFSZ and raise EFBIG; see getrlimit(2)."""
     limit = thread.process.limits[RLIMIT_FSIZE][0]
     if size > limit:
         signals.send(thread.process, signals.from_process(thread.process, SIGXFSZ), thread)
@@ -188,15 +205,20 @@ def _resize(thread: Thread, entry: Entry, size: int) -> int:
 @system_call
 def sys_openat(thread: Thread, fd: Int, address: int, flags: Int, mode: Int) -> Blocking[int]:
     path = vfs.read_path(thread, address)
+    # Linux allocates the descriptor first, so a call that fails with EMFILE creates no file. Linux:
+    # fs/open.c:do_sys_openat2.
     thread.process.free_descriptor()
     if flags & os.O_PATH:
+        # O_PATH ignores all other flags; see open(2).
         flags &= os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
     elif flags & _O_TMPFILE:
         raise Errno(EOPNOTSUPP)  # as on many file systems
     creates = flags & os.O_CREAT
     exclusive = creates and flags & os.O_EXCL
+    # Linux rejects this combination since 6.4 (fs/open.c:build_open_flags).
     if creates and flags & os.O_DIRECTORY:
         raise Errno(EINVAL)
+    # O_CREAT with O_EXCL never follows a final symbolic link; see open(2).
     follow = path.endswith("/") or not (flags & os.O_NOFOLLOW or exclusive)
     entry = vfs.resolve(thread, path, fd, follow=follow, creates_file=bool(creates))
     is_new = creates and entry.node is None
@@ -215,6 +237,7 @@ def sys_openat(thread: Thread, fd: Int, address: int, flags: Int, mode: Int) -> 
         and entry.name.lower().endswith(".xml")
     ):
         reports[entry.path] = node
+    # A 64-bit kernel always adds O_LARGEFILE, which F_GETFL then shows.
     status = flags & _KEPT_FLAGS | (flags & os.O_PATH or _O_LARGEFILE)
     if node.kind == stat.S_IFIFO and node.opener is None and not flags & os.O_PATH:
         file = yield from pipes.open_fifo(thread, node, status)
@@ -232,6 +255,7 @@ def sys_openat(thread: Thread, fd: Int, address: int, flags: Int, mode: Int) -> 
 
 
 def _check_open(thread: Thread, node: VNode, flags: int) -> None:
+    """Check that an existing file may be opened. O_TRUNC needs write permission. Linux: fs/namei.c:may_open."""
     access = _ACCESS[flags & os.O_ACCMODE] | (os.W_OK if flags & os.O_TRUNC else 0)
     is_directory = isinstance(node, Directory)
     if flags & os.O_DIRECTORY and not is_directory:
@@ -345,6 +369,7 @@ def sys_pwritev(thread: Thread, fd: Int, address: int, count: Int, offset: int) 
 def sys_preadv2(thread: Thread, fd: Int, address: int, count: Int, offset: int, _: int, flags: Int) -> Blocking[int]:
     if flags & ~_RWF_HIPRI:
         raise Errno(EOPNOTSUPP)
+    # The offset -1 means the current file position; see preadv2(2).
     if offset == -1:
         return (yield from for_reading(thread, fd).read_into(thread, read_iovec(thread, address, count)))
     return sys_preadv(thread, fd, address, count, offset)
@@ -364,7 +389,10 @@ def sys_pwritev2(thread: Thread, fd: Int, address: int, count: Int, offset: int,
 
 
 def _copy(thread: Thread, source: RegularFile, at: int, target: File, to: int, size: int) -> Blocking[int]:
-    """Copy within the kernel. `at` and `to` point to the offsets, or are NULL for the files' positions."""
+    """Copy within the kernel. `at` and `to` point to the offsets, or are NULL to use the file positions.
+
+    The copy may be shorter than `size`, which sendfile(2) and copy_file_range(2) allow.
+    """
     start = thread.load(LONG, at) if at else source.position
     offset = thread.load(LONG, to) if to else None
     if min(start, offset or 0, size) < 0:
@@ -396,7 +424,10 @@ def sys_sendfile(thread: Thread, out_fd: Int, in_fd: Int, at: int, size: int) ->
 def sys_copy_file_range(
     thread: Thread, in_fd: Int, at: int, out_fd: Int, to: int, size: int, flags: Int
 ) -> Blocking[int]:
-    """Within one file, the ranges must not overlap. The source range ends with the file."""
+    """Copy between regular files. Within one file, the two ranges must not overlap.
+
+    The source range is cut at the end of the file before that test. Linux: fs/read_write.c:generic_copy_file_checks.
+    """
     check_flags(flags, 0)
     source = for_reading(thread, in_fd)
     target = for_writing(thread, out_fd)
@@ -419,6 +450,7 @@ def sys_ftruncate(thread: Thread, fd: Int, size: int) -> int:
     if size < 0:
         raise Errno(EINVAL)
     file = thread.file(fd).as_a(RegularFile)
+    # For a read-only descriptor Linux returns EINVAL, not EBADF; see ftruncate(2).
     return _resize(thread, file.entry, size) if file.writable else -EINVAL
 
 
@@ -439,6 +471,7 @@ def sys_fallocate(thread: Thread, fd: Int, mode: Int, offset: int, length: int) 
     thread.file(fd)
     if offset < 0 or length <= 0:
         raise Errno(EINVAL)
+    # FALLOC_FL_PUNCH_HOLE requires FALLOC_FL_KEEP_SIZE. Linux: fs/open.c:vfs_fallocate.
     if mode not in (0, _KEEP_SIZE, _PUNCH_HOLE | _KEEP_SIZE, _ZERO_RANGE, _ZERO_RANGE | _KEEP_SIZE):
         raise Errno(EOPNOTSUPP)
     file = for_writing(thread, fd)
@@ -478,6 +511,7 @@ def sys_sync(thread: Thread) -> Blocking[int]:
 
 @system_call
 def sys_syncfs(thread: Thread, fd: Int) -> Blocking[int]:
+    """Sync the file system. Unlike sync, syncfs reports writeback errors, since Linux 5.8; see syncfs(2)."""
     return -EIO if thread.file(fd).node.is_on_disk and (yield from thread.kernel.disk.sync_all(thread)) else 0
 
 
@@ -488,7 +522,7 @@ def sys_fadvise64(thread: Thread, fd: Int) -> int:
 
 @system_call
 def sys_sync_file_range(thread: Thread, fd: Int, offset: int, size: int, flags: Int) -> int:
-    """Check the arguments and do nothing: the call promises nothing about durability."""
+    """Only validate the arguments, because the call guarantees no durability; see sync_file_range(2)."""
     file = thread.file(fd)
     check_flags(flags, _SYNC_FILE_RANGE_FLAGS)
     if min(offset, size) < 0 or offset + size >= 1 << 63:

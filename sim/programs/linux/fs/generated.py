@@ -1,4 +1,4 @@
-"""Read-only files and directories whose content is made when a program looks at them."""
+"""Read-only files and directories whose content is generated when a program accesses them."""
 
 import os
 import stat
@@ -22,7 +22,7 @@ Tree: TypeAlias = "str | Link | VNode | Mapping[str, Tree] | Callable[[], Tree]"
 
 
 class GeneratedFile(Regular):
-    """A text that is made when the file is looked up, and again whenever a program reads its start."""
+    """A file whose text is generated at lookup, and again whenever a program reads from offset 0."""
 
     content = b""
     tree: Tree = ""
@@ -37,7 +37,7 @@ class GeneratedFile(Regular):
 
 
 class GeneratedDirectory(Directory):
-    """A directory whose entries are made at each look."""
+    """A directory whose entries are generated at each access."""
 
     tree: Tree
 

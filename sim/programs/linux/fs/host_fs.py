@@ -1,4 +1,4 @@
-"""Folders of the host, mounted read-only. Nothing shows of a file but its name, mode and content."""
+"""Host directories, mounted read-only. Only a file's name, mode and content are visible to programs."""
 
 import hashlib
 import os
@@ -85,7 +85,7 @@ class HostDirectory(Directory):
     hidden: Collection[str]
     children: dict[str, VNode | None]
     mounted: tuple[str, ...] = ()
-    """The children that are not the host's."""
+    """The names of the children that do not come from the host."""
 
     def lookup(self, name: str) -> VNode | None:
         if name == _PYCACHE and name not in self.children and any(one.endswith(".py") for one in self.names()):
@@ -107,7 +107,9 @@ class HostDirectory(Directory):
 
 
 class BytecodeDirectory(Directory):
-    """The `__pycache__` of a folder with Python modules. It has bytecode for each, and lists nothing."""
+    """The `__pycache__` of a directory with Python modules.
+    It provides each module's bytecode, but lists no entries.
+    """
 
     def __init__(self, sources: HostDirectory) -> None:
         super().__init__(sources.number + 1, sources.attributes, sources, _PYCACHE)
@@ -136,7 +138,7 @@ def number_of(path: str) -> int:
 
 
 def host_node(real: str, parent: Directory, name: str, files: RealFiles, hidden: Collection[str] = ()) -> VNode | None:
-    """Return what lies at the host's path `real`, as the entry `name` of `parent`. Devices and sockets do not exist."""
+    """Return the file at the host path `real` as the entry `name` of `parent`. Devices and sockets are hidden."""
     try:
         info = lstat(real)
     except (OSError, ValueError):

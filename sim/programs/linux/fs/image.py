@@ -1,4 +1,4 @@
-"""Disk images: the files that lie on a node's disk before its first start."""
+"""Disk images: the files that a node's disk contains before its first start."""
 
 import gzip
 import hashlib
@@ -33,7 +33,7 @@ class StoredFile(NamedTuple):
 
 
 Image = dict[str, StoredFile]
-"""By the name on the disk, which for a directory ends in a slash."""
+"""Maps each name on the disk to its file. The name of a directory ends in a slash."""
 
 
 def with_texts(base: Image, texts: Mapping[str, str], volumes: Sequence[str] = ()) -> Image:
@@ -53,7 +53,7 @@ def with_texts(base: Image, texts: Mapping[str, str], volumes: Sequence[str] = (
 
 
 def of_volumes(volumes: Sequence[str], mounts: Sequence[Mount]) -> Image:
-    """Return the first content of volumes. As in Docker, that is what the node would otherwise see at their paths."""
+    """Return the initial content of volumes. As in Docker, that is what the node would otherwise see at their paths."""
     image: Image = {}
     for volume in volumes:
         for mount in (*mounts, *(Mount(path, path) for path in ("/usr", "/opt"))):
@@ -116,9 +116,10 @@ def lay(image: Image, disk: Disk, attributes: dict[int, Attributes], now: int) -
 
 
 def cached(key: object, folder: str, make: Callable[[], tuple[Image, Iterable[str]]]) -> Image:
-    """Return the image for `key`. `make` returns it with the host's paths that it read. Changing one renews it.
+    """Return the cached image for `key`. `make` builds the image, and also returns the host paths that it read.
 
-    Scenarios in different folders share an image, unless it was made from files in the scenario's `folder`.
+    The image is rebuilt if any of those paths changes. Scenarios in different directories share an image, unless it was
+    built from files in the scenario's `folder`.
     """
     file = cache_folder() / f"image-{hashlib.sha256(repr((key, simulator_version())).encode()).hexdigest()[:24]}.tar.gz"
     with suppress(OSError, tarfile.TarError, zlib.error, EOFError, KeyError, ValueError):

@@ -58,7 +58,10 @@ class Inotify(File):
         self._events: deque[bytes] = deque()
 
     def queue(self, descriptor: int, mask: int, name: str = "", cookie: int = 0) -> None:
-        """Add an event, unless it repeats the last one. A full queue gets one IN_Q_OVERFLOW instead."""
+        """Queue an event, unless it is identical to the last unread event. A full queue gets one IN_Q_OVERFLOW instead.
+
+        Linux: fs/notify/inotify/inotify_fsnotify.c:inotify_merge.
+        """
         encoded = os.fsencode(name)
         size = (len(encoded) // InotifyEvent.size + 1) * InotifyEvent.size if name else 0
         event = InotifyEvent(descriptor, mask, cookie, size).pack() + encoded.ljust(size, b"\0")
@@ -90,7 +93,7 @@ class Inotify(File):
 
 
 class InodeWatch:
-    """What one instance wants to hear of one node."""
+    """A watch: the events of one inode that one inotify instance has subscribed to."""
 
     mask = 0
 
@@ -113,7 +116,7 @@ class InodeWatch:
             self.instance.queue(self.descriptor, _IN_IGNORED)
 
 
-# What the other calls report.
+# The functions with which other system calls report events.
 
 
 def _with_kind(event: int, node: VNode) -> int:
@@ -121,7 +124,7 @@ def _with_kind(event: int, node: VNode) -> int:
 
 
 def report_use(entry: Entry, event: int, *, is_deleted: bool = False) -> None:
-    """Tell the watches of a node, and those of the directory through which it was reached."""
+    """Report an event to the watches of an inode, and to the watches of the directory through which it was reached."""
     directory, name, node, _ = entry
     assert node is not None
     if isinstance(node, Directory):
@@ -135,7 +138,7 @@ def report_use(entry: Entry, event: int, *, is_deleted: bool = False) -> None:
 
 
 def report_name(entry: Entry, node: VNode, event: int, cookie: int = 0) -> None:
-    """Tell the watches of a directory that a name has come or gone."""
+    """Report to a directory's watches that an entry was added or removed."""
     for watch in entry.directory.watches:
         watch.report(_with_kind(event, node), entry.name, cookie)
 
@@ -146,6 +149,7 @@ def report_link_count(node: VNode) -> None:
 
 
 def report_move(source: Entry, target: Entry, node: VNode, cookie: int) -> None:
+    """Report a rename. `cookie` pairs IN_MOVED_FROM with IN_MOVED_TO. Linux: include/linux/fsnotify.h:fsnotify_move."""
     report_name(source, node, _IN_MOVED_FROM, cookie)
     report_name(target, node, _IN_MOVED_TO, cookie)
     if target.node is not None:
@@ -155,7 +159,7 @@ def report_move(source: Entry, target: Entry, node: VNode, cookie: int) -> None:
 
 
 def report_if_gone(node: VNode) -> None:
-    """End the watches of a node that has no name, and is not open."""
+    """Report IN_DELETE_SELF and remove the watches, once an inode has no links and is no longer open."""
     for watch in node.watches if not node.links and not node.open_files else ():
         watch.report(_IN_DELETE_SELF)
         watch.remove()

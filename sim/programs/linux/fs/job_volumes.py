@@ -1,4 +1,4 @@
-"""Copies a folder that a job has left into another container. That is how one job shares a volume with its readers."""
+"""Copies a directory that a job has produced into another container, to simulate a volume that they share."""
 
 import os
 import stat
@@ -22,7 +22,7 @@ class _File(NamedTuple):
 
 
 class JobFolder:
-    """The folder at `path` in a container that has ended, whose files are `lower` and `volume`."""
+    """The directory at `path` in a container that has exited. The container's files are in `lower` and `volume`."""
 
     def __init__(self, lower: Lower, volume: Volume, path: str) -> None:
         self._lower = lower
@@ -52,7 +52,7 @@ class JobFolder:
         return _copy_of(self._top)
 
     def fill(self, top: Original, lower: Lower, target: str) -> None:
-        """Give `top`, which lies at `target` in another container, all that is below the folder."""
+        """Copy the directory's content into `top`, which is at the path `target` in another container."""
         remaining = [(self._top, self._path, top, target)]
         while remaining:
             folder, path, parent, target = remaining.pop()

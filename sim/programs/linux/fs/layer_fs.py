@@ -1,8 +1,9 @@
-"""A container's writable layer: the simulated disk, over the files of an image and those bound from the host.
+"""A container's writable layer: the simulated disk, on top of the image's files and the host's bind mounts.
 
-As in overlayfs, an original is read in place, and copied up when it is first changed. The copy is durable at once,
-since it changes nothing that a program sees. From then on it is an ordinary file of the disk, named by its absolute
-path. So it survives a restart, a power cut can undo changes to it, and a removal needs no whiteout.
+As in overlayfs, a lower file (an "original") is read in place, and is copied up when it is first modified. The copy is
+durable at once, because it changes nothing that a program can see. From then on it is an ordinary file on the disk,
+named by its absolute path. It therefore survives a restart, a power failure can undo changes to it, and removing it
+needs no whiteout. Linux: Documentation/filesystems/overlayfs.rst.
 """
 
 import os
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
 
 @dataclass(eq=False)
 class Original:
-    """What lies under an inode. A regular file's content is at the host's path `real`, until it is copied up."""
+    """The lower file of an inode. Until a regular file is copied up, its content is at the host path `real`."""
 
     attributes: Attributes
     real: str = ""
@@ -69,7 +70,10 @@ class InImage(Original):
 
 
 class OnHost(Original):
-    """A bound file. Only what git would keep of it shows, and as in Docker Desktop it belongs to whoever uses it."""
+    """A bind-mounted file. Only the metadata that git would keep is visible.
+
+    As in Docker Desktop, the file belongs to whichever user accesses it.
+    """
 
     def __init__(self, real: str, hidden: Collection[str] = ("__pycache__",)) -> None:
         mode = lstat(real).st_mode
@@ -93,7 +97,7 @@ class OnHost(Original):
 
 
 class Lower:
-    """The originals that a container has met. Like its disk, this outlives its processes."""
+    """The lower files that a container has accessed. Like the container's disk, this outlives its processes."""
 
     def __init__(self, image: Image, attributes: dict[int, Attributes]) -> None:
         self.image = image
@@ -109,7 +113,7 @@ class Lower:
         """Whether the next start is that of a new container."""
 
     def discard_layer(self, volume: Volume) -> None:
-        """Forget all changes outside of the mounts. What is unsynced inside them stays so."""
+        """Discard all changes outside the mounts. Unsynced changes inside the mounts remain unsynced."""
         prefixes = tuple(path + "/" for path in self.mounts)
 
         def is_mounted(path: str) -> bool:
@@ -145,7 +149,9 @@ class Lower:
         return inode
 
     def content(self, inode: Inode) -> bytes:
-        """A file that was only moved, linked or removed has its name on the disk, but not its data."""
+        """Return a file's data.
+        A file that was only renamed, linked or removed still has its data in the lower layer.
+        """
         original = self.originals.get(inode.number)
         if original is None or not original.real or not stat.S_ISREG(original.attributes.mode):
             return bytes(inode.cached)
@@ -187,7 +193,7 @@ class LayeredFileSystem(DiskFileSystem):
         directory.original.seen[name] = None
         names, path = self.disk.volume.directory, directory.disk_name(name, node)
         names.cached[path] = names.durable[path] = inode
-        if node.links > 1:  # overlayfs parts a file from its other names too
+        if node.links > 1:  # copy-up breaks hard links, as in overlayfs without `index`
             node.links = 1
             node.attributes.number = 0
             node.number = inode.number + 1
@@ -310,7 +316,10 @@ class LayerDirectory(DiskDirectory):
         super().unlink(name, node)
 
     def rename(self, name: str, node: VNode, target: Entry) -> None:
-        """Overlayfs moves no directory of the image. Programs such as mv then copy it."""
+        """Rename an entry. A directory of the image gives EXDEV, as in overlayfs without `redirect_dir`.
+
+        Programs such as mv then copy the directory instead.
+        """
         if name in self.mounted:
             raise Errno(EBUSY)
         is_in_layer = self.device == self._system.device

@@ -1,4 +1,4 @@
-"""The calls on advisory locks, and the wait for one. `machine/locks.py` has the rules."""
+"""The system calls for advisory file locks; see flock(2) and fcntl(2). `machine/locks.py` has the locking rules."""
 
 import fcntl
 import os
@@ -22,6 +22,7 @@ def _acquire(thread: Thread, fd: int, lock: Lock, *, wait: bool) -> Blocking[int
     while (held := node.locks.conflict(lock)) is not None:
         if not wait:
             raise Errno(EAGAIN)
+        # Linux detects deadlocks only for POSIX record locks, not for flock or OFD locks.
         if isinstance(lock.owner, Process) and _waits_for(held.owner, lock.owner):
             raise Errno(EDEADLK)
         thread.lock_holder, thread.waits_since_ns = held.owner, thread.kernel.machine.world.now
@@ -29,6 +30,7 @@ def _acquire(thread: Thread, fd: int, lock: Lock, *, wait: bool) -> Blocking[int
             yield from thread.block(node.lock_waiters, on_signal=ERESTARTSYS)
         finally:
             thread.lock_holder = None
+    # Another thread may have closed the descriptor during the wait. Linux: fs/locks.c:fcntl_setlk.
     if not (file.references if lock.owner is file else thread.process.files.get(fd) is file):
         return 0 if lock.owner is file else -EBADF  # closed meanwhile, so nothing would ever release the lock
     node.locks.grant(lock)
@@ -36,7 +38,10 @@ def _acquire(thread: Thread, fd: int, lock: Lock, *, wait: bool) -> Blocking[int
 
 
 def _waits_for(holder: object, process: Process, depth: int = 10) -> bool:
-    """Look for a deadlock. Like Linux, follow only a short chain of waiting processes."""
+    """Return whether `holder` waits, directly or indirectly, for `process`.
+
+    Like Linux, follow only a short chain (MAX_DEADLK_ITERATIONS). Linux: fs/locks.c:posix_locks_deadlock.
+    """
     if holder is process:
         return True
     threads = holder.threads if isinstance(holder, Process) and depth else ()
@@ -50,6 +55,7 @@ def sys_flock(thread: Thread, fd: Int, operation: Int) -> int | Blocking[int]:
     except OSError as error:
         raise Errno(error.args[0]) from None
     file = thread.file(fd)
+    # Converting a lock is not atomic: the old lock is released first; see flock(2).
     file.node.locks.release(file, *WHOLE_FILE)
     if kind == fcntl.LOCK_UN:
         return 0
@@ -77,6 +83,7 @@ def record_lock(thread: Thread, fd: int, command: int, address: int) -> int | Bl
 
 
 def _answer(request: Flock, held: Lock | None) -> Flock:
+    """Return the result of F_GETLK. A length of 0 means up to the end of the file, and an OFD lock has the pid -1."""
     if held is None:
         request.l_type = fcntl.F_UNLCK
         return request

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
 
 FILE_BYTES_MAX: Final = 1 << 40
-"""Files in memory are sparse, so only what is written counts."""
+"""The maximum file size. Files in memory are sparse, so only the data that is written uses memory."""
 
 
 class MemoryFile(Regular):

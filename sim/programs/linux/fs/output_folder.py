@@ -33,7 +33,7 @@ class _OutputFile(MemoryFile):
 
 
 class OutputFolder(MemoryDirectory):
-    """It is empty at each start. A harness that finds sdk.jsonl assumes that it has reported its setup."""
+    """The directory is empty at each start, because a harness that finds sdk.jsonl assumes that setup was reported."""
 
     def __init__(self, kernel: "LinuxKernel") -> None:
         super().__init__(kernel, Attributes(stat.S_IFDIR | 0o777), None, "")

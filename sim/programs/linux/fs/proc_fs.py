@@ -253,7 +253,10 @@ class _WritableFile(GeneratedFile):
 
 
 def _name_file(process: Process, thread: Thread | None) -> VNode:
-    """pthread_setname_np names another thread through this file."""
+    """Return the file `comm`, through which pthread_setname_np names another thread.
+
+    Only threads of the same process may write it. Linux: fs/proc/base.c:comm_write.
+    """
 
     def change(data: bytes) -> None:
         shown, writer = _representative(process, thread), process.kernel.current
@@ -324,7 +327,7 @@ def _virtual_bytes(process: Process) -> int:
 
 
 def _representative(process: Process, thread: Thread | None) -> Thread | None:
-    """Return the thread whose name, state and masks a folder shows. A zombie has none."""
+    """Return the thread whose name, state and signal masks a /proc directory shows, or None for a zombie."""
     return thread or next(iter(process.threads), None)
 
 

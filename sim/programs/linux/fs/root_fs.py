@@ -41,7 +41,7 @@ _DEVICES: Mapping[str, type[File]] = {"null": Null, "zero": Zero, "full": Full, 
 def build_root(
     kernel: "LinuxKernel", mounts: Sequence[Mount], volumes: Sequence[str] = (), tmpfs: Sequence[str] = ()
 ) -> tuple[Directory, Directory]:
-    """Return the root directory and /data. `volumes` lie on the disk too, and `tmpfs` in memory."""
+    """Return the root directory and /data. `volumes` are also stored on the disk, and `tmpfs` in memory."""
     root = MemoryDirectory(kernel, Attributes(stat.S_IFDIR | 0o755, owner=ROOT), None, "")
     root.read_only = True
     kernel.mount_points = {DATA: "ext4", **dict.fromkeys(_WRITABLE, "tmpfs")}
@@ -153,7 +153,7 @@ def _make_directories(root: MemoryDirectory, path: str) -> MemoryDirectory | Non
 
 
 class AssertionFile(GeneratedFile):
-    """The output file of the Antithesis SDKs. It is no device, because some of them truncate it or change its mode."""
+    """The output file of the Antithesis SDKs. It is not a device, because some SDKs truncate it or change its mode."""
 
     block_size = 1  # the C++ SDK never flushes, and glibc takes this for the size of its buffer
 

@@ -1,4 +1,4 @@
-"""What all file systems of a node share: their nodes, and the resolution of paths. See path_resolution(7)."""
+"""The code that all file systems of a node share: inodes and path resolution. See path_resolution(7)."""
 
 import hashlib
 import os
@@ -33,12 +33,13 @@ AT_NO_AUTOMOUNT: Final = 0x800
 AT_EMPTY_PATH: Final = 0x1000
 ROOT: Final = (0, 0)
 NAME_MAX: Final = 255
+# Linux's MAXSYMLINKS, which applies to the whole path.
 _LINKS_FOLLOWED_MAX = 40
 
 
 @dataclass(slots=True)
 class Attributes:
-    """What an inode holds besides data. Times are ns since 1970; `target` is that of a symbolic link."""
+    """An inode's metadata. Times are ns since 1970, and `target` is the target of a symbolic link."""
 
     mode: int
     atime: int = 0
@@ -46,7 +47,7 @@ class Attributes:
     ctime: int = 0
     target: str = ""
     number: int = 0
-    """The inode number of a file on the disk that has taken over that of a deleted one."""
+    """The inode number, if this file on the disk reuses the number of a deleted file."""
     owner: tuple[int, int] | None = None
     """The user and the group. With None, the inode belongs to whoever uses it."""
 
@@ -62,7 +63,7 @@ class VNode:
     is_on_disk = False
     watches: "tuple[InodeWatch, ...]" = ()
     opener: "Callable[[int], File] | None" = None
-    """For a device or a pipe without a name: opens it with these flags."""
+    """For a device or an anonymous pipe: the function that opens it with the given flags."""
 
     def __init__(self, number: int, attributes: Attributes) -> None:
         self.number = number
@@ -89,11 +90,18 @@ class VNode:
         return self.attributes.owner or (caller.user.files, caller.group.files)
 
     def obeys(self, caller: Credentials) -> bool:
-        """Return whether the caller has the rights of the owner, such as that to change the mode."""
+        """Return whether the caller has the owner's rights, such as the right to change the mode.
+
+        Linux: fs/inode.c:inode_owner_or_capable.
+        """
         return self.owner(caller)[0] == caller.user.files or bool(caller.effective & CAP_FOWNER)
 
     def permits(self, caller: Credentials, access: int) -> bool:
-        """Take R_OK, W_OK and X_OK."""
+        """Return whether the caller has `access`, a mask of R_OK, W_OK and X_OK.
+
+        Only the first matching class (owner, group, others) counts. Even with CAP_DAC_OVERRIDE, a file can be executed
+        only if it has an execute bit. Linux: fs/namei.c:generic_permission.
+        """
         mode = self.attributes.mode
         if caller.effective & CAP_DAC_OVERRIDE:
             return not access & os.X_OK or bool(mode & 0o111) or stat.S_ISDIR(mode)
@@ -121,12 +129,12 @@ class VNode:
         )  # fmt: skip
 
     def sync(self, thread: Thread, span: range | None = None) -> Blocking[bool]:
-        """Make the node durable, or only a `span` of its bytes. Returns whether that has failed."""
+        """Make the inode durable, or only a `span` of its bytes. Return True if the sync failed."""
         yield from ()
         return False
 
     def error_cursor(self) -> "ErrorCursor | None":
-        """Return what a file that is opened now knows of failed syncs."""
+        """Return the cursor with which a newly opened file detects failed syncs, like Linux's `f_wb_err`."""
         return None
 
     def space(self) -> tuple[int, int, int]:
@@ -170,7 +178,7 @@ class Regular(VNode):
 
 
 class Directory(VNode):
-    """A directory. The methods that change it leave permissions and the other rules of POSIX to their callers."""
+    """A directory. Callers of the methods that modify it must check permissions and the other POSIX rules."""
 
     links = 2
 
@@ -209,7 +217,7 @@ class Directory(VNode):
         raise Errno(EROFS)
 
     def rename(self, name: str, node: VNode, target: "Entry") -> None:
-        """Move a node to a place in the same file system, and replace what is there in the same step."""
+        """Move an inode within the file system, and atomically replace any existing target."""
         raise Errno(EROFS)
 
     def exchange(self, name: str, other: "Entry") -> None:
@@ -218,7 +226,7 @@ class Directory(VNode):
 
 
 class Entry(NamedTuple):
-    """The place that a path names. `node` is None if nothing is there."""
+    """The directory entry that a path refers to. `node` is None if the entry does not exist."""
 
     directory: Directory
     name: str
@@ -239,7 +247,7 @@ class Entry(NamedTuple):
 
 
 class MagicLink(VNode):
-    """A link in /proc/PID/fd. It leads to its node even if that has no name."""
+    """A link in /proc/PID/fd. It resolves to its inode even if that inode has no name; see symlink(7)."""
 
     def __init__(self, number: int, target: str, destination: VNode) -> None:
         super().__init__(number, Attributes(stat.S_IFLNK | 0o700, target=target))
@@ -251,7 +259,7 @@ def read_path(thread: Thread, address: int) -> str:
 
 
 def resolve(thread: Thread, path: str, fd: int = AT_FDCWD, *, follow: bool = True, creates_file: bool = False) -> Entry:
-    """Resolve a path relative to the directory `fd`. `follow` concerns a symbolic link at its end."""
+    """Resolve a path relative to the directory `fd`. `follow` says whether to follow a final symbolic link."""
     if not path:
         raise Errno(ENOENT)
     start = thread.process.cwd if fd == AT_FDCWD or path[0] == "/" else thread.file(fd, path_suffices=True).node
@@ -261,12 +269,14 @@ def resolve(thread: Thread, path: str, fd: int = AT_FDCWD, *, follow: bool = Tru
 def walk(
     root: Directory, start: VNode, path: str, caller: Credentials, *, follow: bool = True, creates_file: bool = False
 ) -> Entry:
+    """Resolve a path one component at a time. Linux: fs/namei.c:link_path_walk."""
     directory = root if path[0] == "/" else _as_directory(start)
     remaining = _components(path)
     wants_directory = path.endswith("/")
     followed = 0
     while True:
         name = remaining.pop()
+        # O_CREAT with a trailing slash fails whether or not the name exists. Linux: fs/namei.c:open_last_lookups.
         if creates_file and wants_directory and not remaining and name not in (".", ".."):
             raise Errno(EISDIR)
         node = _lookup(caller, directory, name)
@@ -308,7 +318,10 @@ def _as_directory(node: VNode | None) -> Directory:
 
 
 def find_entry(thread: Thread, fd: int, address: int, flags: int = 0) -> Entry:
-    """Return the place that the arguments of a call such as fstatat name. There may be nothing at it."""
+    """Return the entry that the arguments of a call such as fstatat refer to. The entry may not exist.
+
+    A trailing slash forces a final symbolic link to be followed, even with AT_SYMLINK_NOFOLLOW.
+    """
     path = read_path(thread, address) if address or not flags & AT_EMPTY_PATH else ""
     if path or not flags & AT_EMPTY_PATH:
         return resolve(thread, path, fd, follow=not flags & AT_SYMLINK_NOFOLLOW or path.endswith("/"))
@@ -322,5 +335,5 @@ def find(thread: Thread, fd: int, address: int, flags: int = 0) -> VNode:
 
 
 def entry_of(file: "File") -> Entry:
-    """Return the place at which a file was opened. For a pipe or a socket, the name is empty."""
+    """Return the entry by which a file was opened. For a pipe or a socket, the name is empty."""
     return next((one.entry for one in file.node.open_files if one is file), Entry(file.kernel.root, "", file.node))

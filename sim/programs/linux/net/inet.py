@@ -44,7 +44,7 @@ def _parse(address: bytes, family: int) -> Address:
 
 
 class InetSocket(Socket, InetState):
-    """The kernel hands the machine's events to it by its handle."""
+    """A TCP or UDP socket. The kernel routes the machine's network events to the socket by its handle."""
 
     def _register(self, kernel: "LinuxKernel") -> None:
         Socket.__init__(self, kernel)
@@ -82,6 +82,11 @@ class TcpSocket(InetSocket, TcpState):
         return self.take_connection()
 
     def connect(self, thread: Thread, address: bytes) -> Blocking[int]:
+        """Connect, or report the outcome of an earlier non-blocking attempt.
+
+        A call that cannot wait any longer gives EINPROGRESS if it started the attempt, and otherwise EALREADY. The
+        attempt continues in both cases. Linux: net/ipv4/af_inet.c:__inet_stream_connect.
+        """
         if family_of(address) == AF_UNSPEC:
             raise Unsupported("connect(AF_UNSPEC) on a TCP socket")
         was_connecting = self.connect_unreported
@@ -146,16 +151,20 @@ class UdpSocket(InetSocket, UdpState):
     def unix_ns(self) -> int:
         program = self.machine.program
         assert program is not None
-        return max(program.unix_time(), self.kernel.clock.realtime())  # the kernel's clock stands while it is idle
+        return max(program.unix_time(), self.kernel.clock.realtime())  # the kernel's clock stops while it is idle
 
     def poll(self, thread: Thread) -> int:
         return self.ready_events()
 
     def _parse_destination(self, address: bytes) -> Address:
-        """Unlike TCP, an IPv6 socket also takes an IPv4 address."""
+        """Parse a destination. Unlike a TCP socket, an IPv6 UDP socket also accepts an IPv4 address.
+
+        Linux: net/ipv6/udp.c:udpv6_sendmsg.
+        """
         return _parse(address, AF_INET if family_of(address) == AF_INET else self.family)
 
     def connect(self, thread: Thread, address: bytes) -> Blocking[int]:
+        """Set the default destination, or remove it if the address family is AF_UNSPEC."""
         yield from ()
         self.set_peer(None if family_of(address) == AF_UNSPEC else self._parse_destination(address))
         return 0
@@ -186,7 +195,7 @@ class UdpSocket(InetSocket, UdpState):
 
 
 def _chosen_source(control: Sequence[ControlMessage]) -> str:
-    """Return the source address that the control messages of sendmsg ask for, or an empty text."""
+    """Return the source address that the control messages of sendmsg request, or an empty string."""
     source = ""
     for level, kind, data in control:
         if (level, kind) == (IPPROTO_IP, NUMBERS["IP_PKTINFO"]):

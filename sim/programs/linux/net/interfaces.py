@@ -99,7 +99,7 @@ def ask_driver(thread: Thread, address: int) -> int:
 
 
 def list_all(thread: Thread, address: int) -> int:
-    """Answer SIOCGIFCONF. Without a buffer, it reports the size that one needs."""
+    """Answer SIOCGIFCONF. If the buffer is NULL, report only the required size; see netdevice(7)."""
     asked = thread.load(Ifconf, address)
     entries = [Ifreq(one.name, _sockaddr(one.address)).pack() for one in interfaces(thread.kernel)]
     if asked.ifc_buf:

@@ -1,4 +1,4 @@
-"""Just enough of rtnetlink(7) for getifaddrs: it lists the node's two interfaces with their addresses and routes."""
+"""The part of rtnetlink(7) that getifaddrs needs: it lists the node's two interfaces, their addresses and routes."""
 
 import socket
 from collections import deque
@@ -76,7 +76,7 @@ _DUMPS = {
     _RTM_GETADDR: (_RTM_NEWADDR, _addresses),
     _RTM_GETROUTE: (_RTM_NEWROUTE, _routes),
 }
-"""Request -> the type of its replies, and what lists them for an address family."""
+"""Maps each request type to its reply type, and to the function that lists the replies for an address family."""
 
 
 class NetlinkSocket(Socket):
@@ -91,7 +91,7 @@ class NetlinkSocket(Socket):
         return level in (SOL_SOCKET, SOL_NETLINK)
 
     def bind(self, thread: Thread, address: bytes) -> None:
-        """Accept any groups: no interface ever changes."""
+        """Accept any multicast groups. No interface ever changes, so there are no notifications to send."""
 
     def connect(self, thread: Thread, address: bytes) -> Blocking[int]:
         """The kernel is the only peer."""

@@ -1,4 +1,4 @@
-"""The ICMP sockets of a container, raw or not. They can only send an echo request, and receive its reply."""
+"""A container's raw and datagram ICMP sockets. They can only send echo requests and receive the replies."""
 
 import struct
 from errno import EDESTADDRREQ, EINVAL, EMSGSIZE, EPERM
@@ -24,14 +24,14 @@ _PACKET_BYTES_MAX = 0xFFFF - _IP_HEADER.size
 
 
 class PingSocket(UdpSocket):
-    """See icmp(7) and raw(7). It takes a port of UDP, to which the replies come."""
+    """See icmp(7) and raw(7). The socket occupies a simulated UDP port, on which it receives the replies."""
 
     def __init__(self, kernel: "LinuxKernel", family: int, kind: int) -> None:
         super().__init__(kernel, family)
         self.kind, self.protocol = kind, ICMP_OF[family]
 
     def set_option(self, level: int, number: int, given: bytes) -> None:
-        """Filters have nothing to do, because only the replies to this socket arrive."""
+        """Ignore packet filters, because the socket receives only the replies to its own requests."""
         if level not in (_SOL_RAW, IPPROTO_ICMPV6) and (level, number) != (SOL_SOCKET, NUMBERS["SO_ATTACH_FILTER"]):
             super().set_option(level, number, given)
 
@@ -48,6 +48,7 @@ class PingSocket(UdpSocket):
         if packet[0] != (icmp.REQUEST if self.family == AF_INET else icmp.IPV6_REQUEST):
             raise Unsupported("ICMP other than echo", EPERM) if self.kind == SOCK_RAW else Errno(EINVAL)
         source, destination = self._route(destination)
+        # Linux: net/ipv4/ping.c overwrites the echo identifier of a datagram socket.
         if self.kind != SOCK_RAW:  # the port is the identifier
             packet = packet[:4] + self.local[1].to_bytes(2) + packet[6:]
         self.machine.send_datagram((source, self.local[1]), destination, packet)

@@ -1,4 +1,4 @@
-"""What the sockets of all families share as open files: blocking in send and receive. See socket(7)."""
+"""The code that sockets of all families share as open files: blocking sends and receives. See socket(7)."""
 
 import os
 import stat
@@ -20,12 +20,12 @@ if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
 
 _NOT_KEPT = (EAGAIN, EINTR, ERESTARTSYS, EPIPE)
-"""Any other error that ends a partial transfer is kept for the next call."""
+"""If any other error ends a partial transfer, that error is saved and reported by the next call."""
 
 
 @dataclass(slots=True)
 class SocketMessage:
-    """What sendmsg takes and recvmsg gives: data, the other side's address, and what travels with the data."""
+    """A message for sendmsg or from recvmsg: the data, the peer's address and the ancillary data."""
 
     data: bytes
     address: bytes = b""
@@ -96,14 +96,18 @@ class Socket(File, SocketState):
     # Blocking.
 
     def deadline(self, timeout_option: str, flags: int = 0) -> int | None:
-        """Return when a call that begins now gives up."""
+        """Return the deadline of a call that starts now: 0 if it must not block, or None if it has no timeout."""
         if self.flags & os.O_NONBLOCK or flags & MSG_DONTWAIT:
             return 0
         timeout = timeout_option in self.options and self.timeout_ns(timeout_option)
         return self.kernel.clock.now + timeout if timeout else None
 
     def wait_until(self, thread: Thread, deadline: int | None) -> Blocking[bool]:
-        """Wait for a change, unless the time is over. A call with a timeout is never restarted: signal(7)."""
+        """Wait for a change of state, and return False if the deadline has passed.
+
+        A call with a socket timeout is never restarted after a signal handler. Linux:
+        include/net/sock.h:sock_intr_errno.
+        """
         return deadline != 0 and (yield from self.wait(thread, deadline, ERESTARTSYS if deadline is None else EINTR))
 
     def wait_or_fail(self, thread: Thread, error: Errno, deadline: int | None) -> Blocking[None]:
@@ -117,7 +121,11 @@ class Socket(File, SocketState):
             self.error = error.code
 
     def send_message(self, thread: Thread, message: SocketMessage, flags: int) -> Blocking[int]:
-        """Send everything, unless the socket does not block. After a part is sent, errors are not reported."""
+        """Send all data, or as much as fits if the socket is non-blocking.
+
+        If an error follows a partial send, return the number of bytes sent. Only stream sockets send SIGPIPE. Linux:
+        net/core/stream.c:sk_stream_error.
+        """
         deadline = self.deadline("SO_SNDTIMEO", flags)
         data = message.data
         done = 0
@@ -159,7 +167,10 @@ class Socket(File, SocketState):
     def _receive_at_least(
         self, thread: Thread, wanted: int, size: int, deadline: int | None
     ) -> Blocking[SocketMessage]:
-        """Collect from a stream. The end of the stream, passed files, an error or a signal end that early."""
+        """Read from a stream until `wanted` bytes have arrived, for MSG_WAITALL and SO_RCVLOWAT.
+
+        The end of the stream, passed files, an error or a signal ends the read early; see recv(2).
+        """
         data = bytearray()
         while True:
             try:
@@ -179,6 +190,7 @@ class Socket(File, SocketState):
 
     def read_into(self, thread: Thread, buffers: Buffers) -> Blocking[int]:
         size = total_size(buffers)
+        # Unlike recv, a read of 0 bytes returns at once and consumes no datagram. Linux: net/socket.c:sock_read_iter.
         if not size:
             return 0
         message = yield from self.receive_message(thread, size, 0)

@@ -35,8 +35,10 @@ from sim.programs.linux.tasks import Thread
 from sim.programs.machine.sockets import ControlMessage
 
 _CREATION_FLAGS = os.O_CLOEXEC | os.O_NONBLOCK
+# The size of `struct sockaddr_storage`.
 _ADDRESS_BYTES_MAX = 128
 _TYPE_MASK = 15
+# SCM_MAX_FD, the most descriptors that one message can pass; see unix(7).
 _RIGHTS_MAX = 253
 _CONTROL_BYTES_MAX = 1 << 16
 _MSG_WAITFORONE = 0x10000
@@ -97,7 +99,7 @@ def _read_address(thread: Thread, address: int, size: int) -> bytes:
 
 
 def _write_sized(thread: Thread, address: int, size_address: int, value: bytes) -> int:
-    """Write as much of `value` as fits, and report its whole size."""
+    """Write as much of `value` as fits, and report its untruncated size. Linux: net/socket.c:move_addr_to_user."""
     room = thread.load(INT, size_address)
     if room < 0:
         raise Errno(EINVAL)
@@ -120,11 +122,13 @@ def sys_listen(thread: Thread, fd: Int, backlog: Int) -> int:
 
 @system_call
 def sys_accept4(thread: Thread, fd: Int, address: int, size: int, flags: Int) -> Blocking[int]:
+    """Accept a connection. The new socket does not inherit O_NONBLOCK from the listener; see accept(2)."""
     check_flags(flags, _CREATION_FLAGS)
     listener = _socket(thread, fd)
     deadline = listener.deadline("SO_RCVTIMEO")
     while True:
         try:
+            # Check for EMFILE first, so that the connection stays in the queue.
             thread.process.free_descriptor()
             accepted = listener.accept()
             break
@@ -151,6 +155,7 @@ def sys_shutdown(thread: Thread, fd: Int, how: Int) -> int:
     file = _socket(thread, fd)
     if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
         raise Errno(EINVAL)
+    # Adding 1 turns SHUT_RD, SHUT_WR and SHUT_RDWR into a bit mask. Linux: net/ipv4/af_inet.c:inet_shutdown.
     file.shutdown(how + 1)
     return 0
 
@@ -244,7 +249,10 @@ def _read_control(thread: Thread, header: Msghdr) -> list[ControlMessage]:
 
 
 def _passed_files(thread: Thread, control: Sequence[ControlMessage]) -> list[File]:
-    """Check the control messages of the socket level, and return the files that they pass."""
+    """Validate the SOL_SOCKET control messages, and return the files that they pass.
+
+    A sender may claim only its own credentials. Linux: net/core/scm.c:__scm_send.
+    """
     files = []
     for level, kind, data in control:
         if (level, kind) == (SOL_SOCKET, socket.SCM_RIGHTS):
@@ -266,6 +274,7 @@ def _receive(thread: Thread, file: Socket, buffers: Buffers, flags: int) -> Bloc
         message = file.receive_out_of_band(peek=bool(flags & MSG_PEEK))
     else:
         message = yield from file.receive_message(thread, total_size(buffers), flags)
+    # On TCP, MSG_TRUNC discards the data; see tcp(7). On a datagram socket, it returns the full length; see recv(2).
     discards = flags & MSG_TRUNC and isinstance(file, TcpSocket)
     copied = 0 if discards else scatter(thread, buffers, message.data)
     return len(message.data) if flags & MSG_TRUNC else copied, message
@@ -302,7 +311,10 @@ def sys_recvmsg(thread: Thread, fd: Int, address: int, flags: Int) -> Blocking[i
 
 
 def _write_control(thread: Thread, header: Msghdr, control: Sequence[ControlMessage], files: Sequence[File]) -> None:
-    """Write the control messages as far as they fit, and note the outcome in `header`."""
+    """Write as many control messages as fit, and set MSG_CTRUNC in `header` if any data is cut off.
+
+    Passed files that do not fit are closed. Linux: net/core/scm.c:put_cmsg and net/core/scm.c:scm_detach_fds.
+    """
     room = max(header.msg_controllen, 0) if header.msg_control else 0
     written = b""
 
@@ -339,7 +351,10 @@ def _install_rights(thread: Thread, files: Sequence[File], count_max: int, flags
 def _each_message(
     thread: Thread, headers: int, count: int, call: Callable[[int, int], Blocking[int]], deadline: int | None = None
 ) -> Blocking[int]:
-    """Make `call(header, index)` for each `struct mmsghdr`. After one has succeeded, an error only ends the loop."""
+    """Run `call(header, index)` for each `struct mmsghdr`, and return the number of messages transferred.
+
+    An error is reported only if it happens on the first message; see sendmmsg(2).
+    """
     count = min(count % (1 << 32), IOV_MAX)
     for index in range(count):
         header = headers + index * Mmsghdr.size
@@ -363,7 +378,7 @@ def sys_sendmmsg(thread: Thread, fd: Int, headers: int, count: Int, flags: Int) 
 
 @system_call
 def sys_recvmmsg(thread: Thread, fd: Int, headers: int, count: Int, flags: Int, timeout: int) -> Blocking[int]:
-    """As on Linux, the timeout is tested only after each message."""
+    """Receive several messages. The timeout is checked only after each message; see BUGS in recvmmsg(2)."""
 
     def receive(header: int, index: int) -> Blocking[int]:
         return sys_recvmsg(thread, fd, header, flags | (MSG_DONTWAIT if index and flags & _MSG_WAITFORONE else 0))

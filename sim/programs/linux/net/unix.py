@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from sim.programs.linux.kernel import LinuxKernel
 
 _FAMILY = USHORT.pack(AF_UNIX)
+# The size of `struct sockaddr_un`.
 _ADDRESS_BYTES_MAX = 110
 
 
@@ -86,6 +87,8 @@ class UnixSocket(Socket):
             events |= POLLHUP
         if self.shut & SHUT_READ:
             events |= POLLIN | POLLRDHUP
+        # A socket is writable while at most a quarter of its send buffer is in use. Linux:
+        # net/unix/af_unix.c:unix_writable.
         if peer is None or 4 * peer._queued_bytes <= self._send_buffer():
             return events | POLLOUT
         peer._blocked_senders[self] = None
@@ -97,6 +100,7 @@ class UnixSocket(Socket):
     # Names.
 
     def bind(self, thread: Thread, address: bytes) -> None:
+        # An empty address requests an abstract name of five hex digits; see "Autobind feature" in unix(7).
         name = _name_in(address) or b"\0%05x" % self.kernel.next_serial()
         if self._name is not None:
             raise Errno(EINVAL)
@@ -113,6 +117,10 @@ class UnixSocket(Socket):
         self.kernel.unix_names[self._name] = self
 
     def _find(self, thread: Thread, address: bytes) -> "UnixSocket":
+        """Return the socket that is bound to an address. Linux: net/unix/af_unix.c:unix_find_other.
+
+        A socket file needs write permission. A stale socket file gives ECONNREFUSED.
+        """
         name = _name_in(address)
         if not name:
             raise Errno(EINVAL)
@@ -160,6 +168,8 @@ class UnixSocket(Socket):
             listener = self._find(thread, address)
             if not listener.listening or listener.shut & SHUT_READ:
                 raise Errno(ECONNREFUSED)
+            # The queue holds one connection more than the backlog. If it is full, a non-blocking connect fails with
+            # EAGAIN, not EINPROGRESS. Linux: net/unix/af_unix.c:unix_stream_connect.
             if len(listener._accept_queue) <= listener._backlog:
                 break
             listener._blocked_senders[self] = None
@@ -187,6 +197,7 @@ class UnixSocket(Socket):
         if self._name is not None:
             del self.kernel.unix_names[self._name]
         if self._peer is not None and self.kind != SOCK_DGRAM:
+            # Closing with unread data, or before accept, resets the peer. Linux: net/unix/af_unix.c:unix_release_sock.
             self._peer.error = ECONNRESET if self._queue or not was_accepted else self._peer.error
             self.shutdown(SHUT_BOTH)
         while self._accept_queue:
@@ -202,7 +213,7 @@ class UnixSocket(Socket):
     # Data.
 
     def _receiver(self, thread: Thread, address: bytes) -> "UnixSocket":
-        """Return the socket that gets what is sent now. The errors come in the order of net/unix/af_unix.c."""
+        """Return the socket that receives the next message. Errors are checked in the order of net/unix/af_unix.c."""
         if address and self.kind == SOCK_STREAM:
             raise Errno(EOPNOTSUPP if self._peer is None else EISCONN)
         receiver = self._find(thread, address) if address and self.kind == SOCK_DGRAM else self._peer
@@ -216,6 +227,7 @@ class UnixSocket(Socket):
             self._peer = None
             self._drop_queue()
             raise Errno(ECONNREFUSED)
+        # A connected datagram socket accepts messages only from its peer. Linux: net/unix/af_unix.c:unix_may_send.
         if receiver._peer not in (None, self):
             raise Errno(EPERM)
         return receiver
@@ -226,6 +238,7 @@ class UnixSocket(Socket):
         receiver = self._receiver(thread, message.address)
         data = message.data
         room = self._send_buffer() - receiver._queued_bytes
+        # Linux reserves 32 bytes of the send buffer for overhead; see SO_SNDBUF in unix(7).
         if self.kind != SOCK_STREAM and len(data) > self._send_buffer() - 32:
             raise Errno(EMSGSIZE)
         if self.kind == SOCK_STREAM and not data:
@@ -256,7 +269,7 @@ class UnixSocket(Socket):
             size = len(self._queue[0].data)
         self._last_sender = self._queue[0].sender
         parts = []
-        for message in self._queue:  # a stream's messages join, up to one that carries files
+        for message in self._queue:  # on a stream, passed files end the read; see unix(7)
             parts.append(message.data[:size])
             size -= len(parts[-1])
             if not size or message.files:
