@@ -27,22 +27,27 @@ Count = Annotated[int, Field(strict=True, ge=1)]
 
 
 class Rule(Parameters):
-    """A reply and its condition. In its texts, `$1` and `$name` are groups of `when`, and `$result` is the tool's."""
+    """A reply, and the condition under which it is sent.
+
+    In the rule's texts, `$1` and `$name` expand to groups of `when`, and `$result` expands to the tool's result.
+    """
 
     when: Pattern = ""
-    """A regular expression that is searched in the user's last message."""
+    """A regular expression to search for in the user's last message."""
     after: str = ""
-    """The tool whose result ends the conversation. Without it, the rule applies only if no result does."""
+    """The rule applies only if the last message is a result of this tool. Without `after`, the rule applies only if the
+    last message is not a tool result.
+    """
     result: Pattern = ""
-    """A regular expression that is searched in that result."""
+    """A regular expression to search for in the result of the tool named by `after`."""
     say: str = ""
     """The text of the reply."""
     call: str = ""
     """The tool to call. The rule applies only if the request offers it."""
     arguments: dict[str, object] = {}
-    """The arguments of the call. Required ones that are missing here come from the tool's schema."""
+    """The arguments of the tool call. Required arguments that are missing here are generated from the tool's schema."""
     error: Annotated[int, Field(strict=True, ge=400, le=599)] | None = None
-    """The status of an error, whose message is `say`."""
+    """Respond with an error that has this HTTP status, and `say` as its message."""
 
     @model_validator(mode="after")
     def _has_one_reply(self) -> Self:
@@ -57,20 +62,22 @@ class Rule(Parameters):
 
 
 class Settings(Parameters):
-    """A reply is a recorded one, or else that of the first rule that applies, or else it is made from the request."""
+    """A recorded reply takes precedence over the first matching rule. Without either, a reply is generated."""
 
     rules: tuple[Rule, ...] = ()
-    """Such as `[{when: 'refund (\\S+)', call: refund, arguments: {order: $1}}, {after: refund, say: Done.}]`."""
+    """Reply rules: `[{when: 'refund (\\S+)', call: refund, arguments: {order: $1}}, {after: refund, say: Done.}]`."""
     recorded: str = ""
-    """A file beside the scenario. Each line is `{"request": ..., "response": ...}`, with the JSON bodies of a call."""
+    """A file of recorded replies, relative to the scenario file. Each line is `{"request": ..., "response": ...}`, with
+    the JSON bodies of one API call.
+    """
     words: Annotated[Count, Field(le=100_000)] = 12
-    """The length of a text that no rule gives."""
+    """The number of words in a generated reply, which is used when no rule provides a text."""
     first_token: Duration = 200 * MS
     """The time to the first token."""
     between_tokens: Duration = 20 * MS
     """The time for each further token."""
     requests_per_minute: Count = 10_000
-    """The rate limit for requests. Beyond it they get the status 429."""
+    """The rate limit for requests. Requests above the limit get the status 429."""
     tokens_per_minute: Count = 10_000_000
     """The rate limit for tokens."""
     client: str = ""

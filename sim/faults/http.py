@@ -68,25 +68,31 @@ class Http(Fault):
     is_speculative = True
 
     nodes: Selector = ("random:1",)
-    """The servers. A random selector chooses among those that have received HTTP."""
+    """The target servers. A random selector chooses among the servers that have received HTTP requests."""
     from_: Selector | None = Field(None, alias="from")
-    """Only the requests of these nodes."""
+    """Affect only requests from these nodes."""
     method: Annotated[str, Field(pattern=r"^[A-Za-z]+$")] | None = None
-    """Only requests with this method."""
+    """Affect only requests with this method."""
     path: PathGlob = "*"
-    """Only requests whose path, without its query, matches this glob."""
+    """Affect only requests whose path, without the query string, matches this glob."""
     count: Annotated[int, Field(strict=True, ge=1)] | None = None
-    """Only so many requests. If it is 1 and a `request` under `after` triggers the fault, only that request."""
+    """The maximum number of requests to affect. If it is 1 and a `request` under `after` triggers the fault, only the
+    triggering request is affected.
+    """
     status: Annotated[int, Field(strict=True, ge=400, le=599)] | None = None
-    """Answer with this error. A request to the API of OpenAI or Anthropic gets that provider's body and headers."""
+    """Respond with this error status. A request to the OpenAI or Anthropic API gets that provider's error body and
+    headers.
+    """
     handled: StrictBool = False
     """With `status`: the server handles the request first, and the error replaces its response."""
     retry_after: Duration | None = None
-    """With `status`: the header Retry-After, rounded up to seconds."""
+    """With `status`: the value of the Retry-After header, rounded up to whole seconds."""
     body: str | None = None
     """With `status`: the body of the error."""
     duplicate: StrictBool = False
-    """Deliver a request twice, if its method is idempotent or it has an Idempotency-Key. The first response counts."""
+    """Deliver a request twice, if its method is idempotent or it has an Idempotency-Key header. The client receives the
+    first response.
+    """
     repeatable: StrictBool = False
     """With `duplicate`: declares that all selected requests may be repeated."""
     stall: StrictBool = False
@@ -96,7 +102,7 @@ class Http(Fault):
     chunks: Annotated[int, Field(strict=True, ge=0)] | None = None
     """With `stall` or `cut`: how many events, JSON lines or other chunks of a stream pass first. By default two."""
     event_streams: StrictBool = False
-    """With `stall` or `cut`: only streams of server-sent events or JSON lines."""
+    """With `stall` or `cut`: affect only streams of server-sent events or JSON lines."""
 
     @model_validator(mode="after")
     def _one_action(self) -> Self:

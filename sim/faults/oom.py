@@ -24,9 +24,10 @@ class HasMemory(Protocol):
 
 
 class Oom(ProgramFault):
-    """Let the memory of each node fill up, and then kill the process that Linux would choose, with SIGKILL.
+    """Exhaust each node's memory, and then send SIGKILL to the process that Linux's OOM killer would choose.
 
-    That is the process with the most private memory mapped, adjusted by its `oom_score_adj`. A `main` is one process.
+    The victim is the process with the most private memory mapped, adjusted by its `oom_score_adj`. A Python program
+    (`main`) counts as one process.
     """
 
     verb: ClassVar[str] = "oom"
@@ -37,7 +38,9 @@ class Oom(ProgramFault):
     _lacking: ClassVar[str] = "running program"
 
     pressure: Duration = 1 * SECOND
-    """How long /proc and the cgroup files show rising use and pressure first. It also ends when the fault heals."""
+    """How long /proc and the cgroup files show rising memory use and pressure before the kill. This period ends early
+    if the fault heals.
+    """
 
     @classmethod
     def simpler_forms(cls, body: YamlOptions) -> Iterator[YamlOptions]:

@@ -15,7 +15,10 @@ _MAIN = f"{__package__}.provider.server:main"
 
 
 def read_recorded_replies(name: str, folders: Sequence[str]) -> tuple[str, list[Json]]:
-    """Return the path and the lines of a file of recorded replies. Raise ValueError."""
+    """Return the path and the parsed lines of a file of recorded replies.
+
+    Raise ValueError if the file is missing or invalid.
+    """
     path = next(filter(os.path.isfile, (os.path.join(folder, name) for folder in folders)), None)
     if path is None:
         raise ValueError(f"there is no file {name!r} beside the scenario")
@@ -36,7 +39,10 @@ def read_recorded_replies(name: str, folders: Sequence[str]) -> tuple[str, list[
 
 
 def put_provider(system: System[Any], settings: Mapping[str, Any], client: str = "") -> None:
-    """Run the stand-in on every server. `settings` are the parameters of `model: llm`, with durations in ns."""
+    """Run the simulated LLM provider on every server.
+
+    `settings` are the parameters of `model: llm`, with durations in ns.
+    """
     lines: list[Json] = []
     if settings["recorded"]:
         path, lines = read_recorded_replies(settings["recorded"], system.folders)

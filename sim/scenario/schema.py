@@ -58,13 +58,13 @@ class CostEntry(Section):
     """The virtual time that each real server of a system spends computing. It does nothing else meanwhile."""
 
     start: Duration = 0
-    """The time before each start of its program, such as that for loading a model."""
+    """The delay before each start of the program, such as the time to load a model."""
     request: Duration = 0
     """The time before each HTTP response, except an error."""
     chunk: Duration = 0
     """The time before each chunk of a streamed response: a server-sent event, a JSON line or any other piece."""
     path: PathGlob = "*"
-    """Only requests whose path matches this glob cost time."""
+    """The costs apply only to requests whose path matches this glob."""
 
 
 class SystemEntry(Section):
@@ -96,7 +96,7 @@ class SystemEntry(Section):
     to completion.
     """
     cost: CostEntry | None = None
-    """How long its real programs compute. Without it, computing takes no virtual time."""
+    """The simulated computation time of the system's real programs. By default, computation takes no virtual time."""
 
 
 class ComposeEntry(Section):
