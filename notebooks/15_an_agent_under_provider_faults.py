@@ -14,7 +14,7 @@
 # %% [markdown]
 # # 15 An agent under provider faults
 #
-# **The model provider answers 429 for two seconds: what does that cost in tokens and in latency, if the agent ignores Retry-After?**
+# **The provider answers 429 for two seconds: what does ignoring Retry-After cost in tokens and latency?**
 #
 # This is the LangGraph agent of [the guide](../docs/agents.md), with a real PostgreSQL and OpenAI's SDK.
 # Later in the run, the provider also cuts its streams for a second.
@@ -56,8 +56,7 @@ for ax, label in ((tokens_ax, "tokens so far"), (latency_ax, "latency of a ticke
     for fault in runs["waits"].fired:
         ax.axvspan(fault.inject_ns / 1e9, fault.heal_ns / 1e9, color="0.9", zorder=0)
     ax.set(xlabel="virtual time (s)", ylabel=label, ylim=(0, None))
-tokens_ax.legend();
-
+tokens_ax.legend()
 # %%
 assert runs["waits"].verdict == "pass"
 assert [verdict.check for verdict in runs["retries at once"].failed] == ["token-budget"]

@@ -20,7 +20,7 @@ def show_search(out: Console, name: str, search: SearchResult, files: Sequence[s
     half = search.runs // 2
     early = sum(search.new_features_per_run[:half])
     late = sum(search.new_features_per_run[half:])
-    out.print(f"  novelty     {early:,} features in the first half of the runs, {late:,} in the second")
+    out.print(f"  novelty     {early:,} new coverage features in the first half of the runs, {late:,} in the second")
     if search.strategy_summary:
         out.print(Text(f"  {search.strategy:<11} {search.strategy_summary}"))
     if search.findings:

@@ -192,7 +192,7 @@ class SimRuns:
 
     @property
     def ok(self) -> bool:
-        """Whether every run ended as its scenario expects. Some runs may have had no fault that met any work."""
+        """Whether every run ended as its scenario expects. In some runs, no fault may have hit any work."""
         return not self._unexpected
 
     @property

@@ -74,7 +74,7 @@ def space_time(
         text = f"{run.scenario}, seed {run.seed}: {len(frame):,} messages sent"
         if earlier := int((frame["sent_ns"] < begin_ns).sum()):
             text += f" ({earlier:,} before this window)"
-        text += f", {undelivered:,} of those drawn never arrived (\u00d7)" if undelivered else ""
+        text += f", {undelivered:,} of the messages shown never arrived (\u00d7)" if undelivered else ""
         text += f", {len(lies):,} of those drawn altered or forged (\u2605)" if len(lies) else ""
         add_caption(ax, text + (f"; one in {stride} is drawn" if stride > 1 else ""))
     return ax

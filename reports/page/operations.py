@@ -133,7 +133,11 @@ def check_linearizability(recording: Recording) -> LinearizabilityResults:
     run = recording.run
     is_checked = any(one.is_of("linearizable") and one.check not in run.model_check_names for one in run.checks)
     has_spec = any(spec in SPECS for spec in recording.specs.values())
-    note = "No order is drawn, because that needs the model's data type." if is_checked and not has_spec else ""
+    note = (
+        "No linearization is shown, because finding one needs the model's sequential specification."
+        if is_checked and not has_spec
+        else ""
+    )
     results = LinearizabilityResults(witnesses=[], contradictions=[], note=note)
     for history, spec in _histories(recording):
         try:

@@ -214,12 +214,12 @@ def _omission_notices(data: RunData, contents: BoundedStringTable, complete: Cal
     if kept < data.messages.total:
         groups = "".join(f"{group}, " for group in complete())
         notices.append(
-            f"{kept:,} of {data.messages.total:,} messages are drawn: {groups}and of the rest a sample that keeps "
+            f"{kept:,} of {data.messages.total:,} messages are shown: {groups}and of the rest a sample that keeps "
             "causes and effects together. The counts over time cover all recorded messages."
         )
     events_kept = sum(kind.kept for kind in data.marks.kinds)
     if events_kept < data.marks.total:
-        notices.append(f"{events_kept:,} of {data.marks.total:,} events are drawn, those of rare kinds first.")
+        notices.append(f"{events_kept:,} of {data.marks.total:,} events are shown, starting with the rarest types.")
     if len(data.operations.number) < data.operations.total:
         notices.append(f"{len(data.operations.number):,} of {data.operations.total:,} operations are drawn.")
     if contents.omitted:

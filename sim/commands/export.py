@@ -39,7 +39,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--key", help="export only the operations on this key (history formats only)")
     parser.add_argument("--seed", type=common.parse_seed, help="for a scenario (default: the scenario's seed)")
     parser.add_argument("--set", action="append", default=[], metavar="PATH=VALUE", help="such as network.loss=1%%")
-    parser.add_argument("-o", "--output", metavar="FILE", help="where to write it (default: standard output)")
+    parser.add_argument("-o", "--output", metavar="FILE", help="output file (default: standard output)")
 
 
 def execute(arguments: argparse.Namespace) -> int:

@@ -48,7 +48,7 @@ def options(parser: argparse.ArgumentParser) -> None:
         "--folder",
         dest="folder",
         metavar="DIR",
-        help="where to write (default: here, or with --compose: scenarios)",
+        help="output folder (default: the current folder; with --compose, ./scenarios)",
     )
 
 

@@ -75,7 +75,7 @@ class FaultExposure:
     def why_untested(self, history: History) -> Iterator[str]:
         """Yield a reason if the run had faults, and a broken system would have passed it too.
 
-        A fault counts if it met work in progress, or restarted a server between two pieces of its work. A scripted
+        A fault counts if it hit work in progress, or restarted a server between two pieces of its work. A scripted
         fault also counts at any other time, because a scenario may prepare a state with it on purpose.
         """
         if not self._faults:

@@ -133,7 +133,7 @@ class Run:
     exposure: tuple[Exposure, ...] = field(default=(), repr=False, compare=False)
     """For a run of real programs, the faults that hit work in progress on each system."""
     is_untested: bool = field(default=False, repr=False, compare=False)
-    """Whether the verdict is unknown only because no random fault met any work."""
+    """Whether the verdict is unknown only because no random fault hit work in progress."""
     verify_start_ns: int | None = field(default=None, repr=False, compare=False)
     """When `verify` or the closing test commands began."""
     requests: tuple[ReceivedRequest, ...] = field(default=(), repr=False, compare=False)

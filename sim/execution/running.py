@@ -429,7 +429,7 @@ class Running:
     def _why_inconclusive(
         self, limit_message: str, history: History, verdicts: Sequence[Verdict], exposure: FaultExposure | None
     ) -> tuple[tuple[str, ...], bool]:
-        """Return why the run cannot pass, and whether the only reason is that its random faults met no work."""
+        """Return why the run cannot pass, and whether the only reason is that its random faults hit no work."""
         reasons = (*filter(None, [limit_message]), *(self._no_fault_note() if self._has_begun else ()))
         if self._programs is None or exposure is None or limit_message:
             return reasons, False

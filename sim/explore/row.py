@@ -83,7 +83,7 @@ class RunSummary:
     exposure: tuple[Exposure, ...] = ()
     """For a run of real programs, the faults that hit work in progress on each system."""
     is_untested: bool = False
-    """Whether the outcome is unknown only because no fault met any work, which another seed's faults may do."""
+    """Whether the outcome is unknown only because no fault hit work in progress, which another seed's faults may do."""
 
     @property
     def failed(self) -> bool:

@@ -92,7 +92,7 @@ def validate_system(name: str, entry: SystemEntry, model: Model) -> Iterator[Loc
     if entry.https and find_spec("cryptography") is None:
         yield (*path, "https"), "its certificate needs a library: pip install cryptography"
     if entry.cost is not None and software_of(entry) in ("actors", "maelstrom"):
-        yield (*path, "cost"), f"this applies only to real programs with sockets, found the model {entry.model}"
+        yield (*path, "cost"), f"this key applies only to real programs with sockets, found the model {entry.model}"
     if entry.mutant is not None and entry.mutant not in model.mutants:
         yield (
             (*path, "mutant"),
@@ -157,7 +157,7 @@ def _validate_tests(scenario: Scenario, models: dict[str, Model]) -> Iterator[Lo
         ("folder", "template", "parallel", "every") if tests.singleton else ("system", "environment", "must_pass")
     )
     for key in sorted(tests.model_fields_set.intersection(misplaced)):
-        yield ("tests", key), f"this applies only to {'test templates' if tests.singleton else '`singleton`'}"
+        yield ("tests", key), f"this key applies only to {'test templates' if tests.singleton else '`singleton`'}"
 
 
 def _validate_workloads(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:
@@ -182,7 +182,7 @@ def _validate_requests(
 
     assert entry.requests is not None
     for key in sorted(entry.model_fields_set - {"system", "requests", "timeout"}):
-        yield (*path, key), "this does not apply to `requests`; `requests.every` sets their pace"
+        yield (*path, key), "this key does not apply to `requests`; `requests.every` sets their pace"
     if len(scenario.workload) > 1 or scenario.tests is not None:
         yield (*path, "requests"), "other clients would change the stores too; remove the other workloads and `tests`"
     if software_of(scenario.systems[system]) == "actors":
@@ -271,7 +271,7 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
         if name not in known and written.partition(" ")[0] not in BUILT_IN and name.partition(" ")[0] not in BUILT_IN:
             yield path, f"no check named {name!r}{did_you_mean(name, tuple(dict.fromkeys(known)))}"
     if scenario.known and scenario.expect != "pass":
-        yield ("expect",), "this would hide failures that `known` does not list; remove `expect`"
+        yield ("expect",), "`expect` would hide failures that `known` does not list; remove `expect`"
 
 
 def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[LocatedError]:
@@ -395,7 +395,7 @@ def _validate_choices(scenario: Scenario, nemesis: Nemesis) -> Iterator[LocatedE
     """Validate the values in `nemesis.parameters`, from which each seed picks one per parameter."""
     path = ("nemesis", "parameters")
     if nemesis.parameters and not (nemesis.swarm or nemesis.auto):
-        yield path, "this has no effect without 'swarm: true'"
+        yield path, "this key has no effect without 'swarm: true'"
     for system, choices in nemesis.parameters.items():
         if system not in scenario.systems:
             yield (*path, system), f"no system named {system!r}{did_you_mean(system, tuple(scenario.systems))}"

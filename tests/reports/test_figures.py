@@ -94,7 +94,7 @@ def test_messages_that_never_arrived_end_in_a_cross() -> None:
     ax = figures.space_time(storm(), "4900ms", "5100ms")
     crosses = [line for line in ax.lines if line.get_marker() == "x"]
     (said,) = [text.get_text() for text in ax.texts if "messages sent" in text.get_text()]
-    assert f"{len(crosses)} of those drawn never arrived" in said
+    assert f"{len(crosses)} of the messages shown never arrived" in said
     assert crosses
 
 

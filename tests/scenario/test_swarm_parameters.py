@@ -77,7 +77,7 @@ def test_what_does_not_fit_with_the_choices_before_it_is_left_out_alone() -> Non
         ("{kv: {append_mx: [1]}}", (), "no parameter named 'append_mx', did you mean 'append_max'?"),
         ("{kv: {append_max: [1, 0]}}", (), "nemesis.parameters.kv.append_max.1"),
         ("{kv: {append_max: []}}", (), "nemesis.parameters.kv.append_max"),
-        ("{kv: {append_max: [1]}}", ("nemesis.swarm=false",), "this has no effect without 'swarm: true'"),
+        ("{kv: {append_max: [1]}}", ("nemesis.swarm=false",), "this key has no effect without 'swarm: true'"),
     ],
 )
 def test_bad_choices_are_told_with_their_place(choices: str, more: tuple[str, ...], message: str) -> None:

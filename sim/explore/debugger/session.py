@@ -84,7 +84,7 @@ class Session:
         ]
         effects += [record for record in later if record.cause == here or record in woken]
         if not effects:
-            raise DebugError("this record caused no other record record")
+            raise DebugError("this record caused no other record")
         self.go_to(str(effects[0].number))
         return effects[1:]
 

@@ -109,7 +109,7 @@ class SweepSummary:
     exercised: int = 0
     """The runs with a verdict. If real programs got faults, a run counts only if one hit work in progress."""
     untested: int = 0
-    """The runs that are unknown only because no fault met any work. They do not keep a sweep from passing."""
+    """The runs that are unknown only because no fault hit work in progress. They do not keep a sweep from passing."""
 
     @property
     def failed(self) -> int:
@@ -309,8 +309,8 @@ def sweep_exit_status(sweep: Sweep, summary: SweepSummary) -> int:
     If the scenario expects a violation, the sweep passes when some run shows that violation and no run crashes.
 
     In all other cases the worst run sets the status. A pass becomes unknown if some fault kind that it asks for was
-    never injected, or if some required state was never reached. A run in which no fault met any work is left out,
-    unless no run has a verdict.
+    never injected, or if some required state was never reached. A run in which no fault hit work in progress is left
+    out, unless no run has a verdict.
     """
     if sweep.interrupted:
         return status.INTERRUPTED

@@ -103,7 +103,7 @@ def test_a_run_whose_random_faults_met_no_work_is_unknown_and_a_sweep_leaves_it_
     loaded = project.load(**{**shop, "duration": "11s"}, nemesis=nemesis, vary={"workload.until": ["500ms", "10s"]})
     result = sim.run(loaded)
     assert (result.verdict, result.is_untested) == ("unknown", True)
-    assert result.unknown_reason.startswith("no fault met any work")
+    assert result.unknown_reason.startswith("no fault hit work in progress")
     assert main(["sweep", "scenario.yaml", "--seeds", "2", "--executor", "serial", "--no-save", "--json"]) == 0
     body = json.loads(capsys.readouterr().out)
     assert body["outcomes"] == {"pass": 2, "unknown": 2}
