@@ -4,15 +4,16 @@ An idle thread waits on a futex too, so each report needs one of these proofs:
 
 * The waits form a cycle, and each lock names its owner. glibc's locks, file locks and joins do.
 * All threads of a process wait without a timeout, and one waits for a mutex, which nobody is left to release.
-* All threads of a process wait without a timeout, and the scenario expects it to end.
+* All threads of a process wait without a timeout, and the scenario expects its command to end.
 * The runtime says so: Go when all goroutines are asleep, and the JVM in a thread dump.
 """
 
 import os
 import re
+import stat
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from signal import SIGQUIT
+from signal import SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGINT, SIGPIPE, SIGQUIT, SIGSEGV, SIGTERM
 from struct import Struct
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -36,11 +37,16 @@ _MUTEX = Struct("<IIiIi")  # glibc's __pthread_mutex_s: __lock, __count, __owner
 _CONTENDED, _TID_MASK, _KIND_MAX = 2, (1 << 30) - 1, 1 << 10
 _RWLOCK = Struct("<III12xi")  # glibc's __pthread_rwlock_arch_t: __readers, __writers, __wrphase_futex, __cur_writer
 _RWLOCK_FUTEXES, _WRITE_LOCKED = (8, 12), 3
+_TAKES_MUTEX = re.compile(r"pthread_mutex_(timed)?lock")
 _TAKES_RWLOCK = re.compile(r"pthread_rwlock_(rd|wr)lock")
 _TAKES_LOCK = re.compile(
     r"pthread_mutex_(timed)?lock|pthread_rwlock_(timed)?(rd|wr)lock|::(lock|read|write)_contended|::lock_\w*slow"
 )
 _PYTHON_TAKES_LOCK = re.compile(rb"\s*with\b[^(]*:|.*\.acquire\(")
+_NO_WAKE_UPS = {SIGINT, SIGQUIT, SIGTERM, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPIPE, SIGSEGV, 32, 33}
+"""The signals that end a process or report its own errors, and the two that glibc uses between threads."""
+_WAITS_FOR_CHILD = {CALL_NUMBERS[name] for name in ("wait4", "waitid", "rt_sigsuspend")}
+_JAVA_TIMED_WAIT = re.compile(r"LockSupport\.park(Nanos|Until)")
 _SOURCE_BYTES_MAX = 1 << 22
 _DUMP_NS_MAX = 200 * MS
 
@@ -71,7 +77,10 @@ class DeadlockWatch:
         self._reported: set[Thread] = set()
 
     def look(self, must_end: Sequence[Process] = ()) -> None:
+        """`must_end` are the processes of a command that should have ended."""
         live = [process for process in self._kernel.processes.values() if process.status is None]
+        if not all(_is_parked(process) or _waits_for_process(process) for process in live if process in must_end):
+            must_end = ()  # the command is held up elsewhere, and may have an idle helper
         threads = {thread.tid: thread for process in live for thread in process.threads}
         holders = {
             thread: holder
@@ -106,8 +115,9 @@ class DeadlockWatch:
         for process in list(self._kernel.processes.values()):
             if any(mapping.name == "libjvm.so" for mapping in process.space.code.mappings):
                 now_ns = self._kernel.machine.world.now
-                if waiters := tuple(_java_waiters(_thread_dump(process))):
-                    self._found.append(Deadlock(_program(process), now_ns, waiters, has_cycle=True))
+                for report in _thread_dump(process).split("Found one Java-level deadlock")[1:]:
+                    if waiters := tuple(_java_waiters(report)):
+                        self._found.append(Deadlock(_program(process), now_ns, waiters, has_cycle=True))
 
 
 def _program(process: Process) -> str:
@@ -130,11 +140,12 @@ def _waits_for_ever(thread: Thread) -> bool:
 def _holder(thread: Thread, threads: Mapping[int, Thread]) -> _Holder | None:
     """Return the only thread that can end this one's wait, if that is known."""
     if thread.lock_holder is not None:
-        return _file_lock_holder(thread) if thread.number == CALL_NUMBERS["flock"] else None
+        is_flock = thread.number == CALL_NUMBERS["flock"]
+        return _file_lock_holder(thread) if is_flock and not _has_timer(thread.process) else None  # as in `flock -w`
     address = thread.real.arguments.cast("Q")[0]
-    for other in thread.process.threads:
-        if other.clear_tid == address and other is not thread:
-            return _Holder(other, f"the end of thread {other.tid}")
+    joined = [other for other in thread.process.threads if other.clear_tid == address]
+    if len(joined) == 1 and joined[0] is not thread:  # in musl, all threads have the address of one lock
+        return _Holder(joined[0], f"the end of thread {joined[0].tid}")
     with suppress(Errno):
         if (owner := threads.get(_lock_owner(thread, address))) is not None:
             return _Holder(owner, f"a lock that thread {owner.tid} holds")
@@ -146,7 +157,8 @@ def _lock_owner(thread: Thread, address: int) -> int:
     word, _, owner, users, kind = _MUTEX.unpack(read(address, _MUTEX.size))
     if thread.inheriting_lock:
         return int(word & _TID_MASK)
-    if (word == _CONTENDED or word & _TID_MASK == owner) and users and 0 <= kind < _KIND_MAX and _takes_lock(thread):
+    may_be_mutex = (word == _CONTENDED or word & _TID_MASK == owner) and users and 0 <= kind < _KIND_MAX
+    if may_be_mutex and _is_inside(thread, _TAKES_MUTEX):  # in a mutex of Rust, the program's data follows the word
         return int(owner)
     for offset in _RWLOCK_FUTEXES:
         readers, _, phase, writer = _RWLOCK.unpack(read(address - offset, _RWLOCK.size))
@@ -181,16 +193,42 @@ def _cycles(holders: Mapping[Thread, _Holder]) -> Iterator[list[Thread]]:
 
 def _is_parked(process: Process) -> bool:
     """Return whether only a signal from outside can ever make the process run again."""
-    has_timer = any(timer.remaining() for timer in (*process.timers.values(), *process.itimers.values()))
     has_children = any(child.status is None for child in process.children)
-    return not (has_timer or has_children) and all(
+    return not (_has_timer(process) or has_children) and all(
         _waits_for_ever(thread) and thread.futex is not None and thread.futex[0] is process.space
         for thread in process.threads
     )
 
 
+def _has_timer(process: Process) -> bool:
+    return any(timer.remaining() for timer in (*process.timers.values(), *process.itimers.values()))
+
+
+def _waits_for_process(process: Process) -> bool:
+    """Return whether a thread waits for a child or reads a pipe, as the other parts of a shell's command do."""
+    for thread in (thread for thread in process.threads if thread.blocked):
+        is_reading = thread.number == CALL_NUMBERS["read"]
+        file = process.files.get(thread.real.arguments.cast("Q")[0]) if is_reading else None
+        if thread.number in _WAITS_FOR_CHILD or (file is not None and file.node.kind == stat.S_IFIFO):
+            return True
+    return False
+
+
+def _awaits_signal(process: Process) -> bool:
+    """Return whether the process has a handler that another process or one of its own files can set off."""
+    has_sender = any(other is not process and other.status is None for other in process.kernel.processes.values())
+    return (has_sender or any(file.flags & os.O_ASYNC for file in process.files.values())) and any(
+        number not in _NO_WAKE_UPS and action.sa_handler not in (signals.SIG_DFL, signals.SIG_IGN)
+        for number, action in process.actions.items()
+    )
+
+
 def _cannot_be_idle(process: Process, must_end: Sequence[Process]) -> bool:
-    if process in must_end or any(map(_takes_lock, process.threads)):
+    if process in must_end:
+        return True
+    if _awaits_signal(process):
+        return False
+    if any(map(_takes_lock, process.threads)):
         return True
     stacks = _python_stacks(process) if len(process.threads) > 1 else {}
     return sum(_python_takes_lock(process, frames[0]) for frames in stacks.values() if frames) > 1
@@ -275,11 +313,15 @@ def _thread_dump(process: Process) -> str:
     return output.decode(errors="replace")
 
 
-def _java_waiters(dump: str) -> Iterator[Waiter]:
-    report = dump.partition("Found one Java-level deadlock")[2].partition("Found one Java-level deadlock")[0]
-    waits, _, stacks = report.partition("Java stack information")
+def _java_waiters(report: str) -> Iterator[Waiter]:
+    """The JVM also reports a cycle with a timed wait, such as `tryLock(1, SECONDS)`. That one ends by itself."""
+    waits, _, rest = report.partition("Java stack information")
+    stacks = re.findall(r'(?m)^(".*"):\n((?:\t.*\n)+)', rest)
     holders = dict(re.findall(r'(?m)^(".*"):\n(?:.*\n)??.*which is held by (".*")', waits))
-    for name, stack in re.findall(r'(?m)^(".*"):\n((?:\t.*\n)+)', stacks):
+    ending = {name for name, stack in stacks if _JAVA_TIMED_WAIT.search(stack)}
+    while freed := {name for name, holder in holders.items() if holder in ending} - ending:
+        ending |= freed
+    for name, stack in (entry for entry in stacks if entry[0] not in ending):
         calls = re.findall(r"(?m)^\tat (\S+?)\((.*)\)", stack)
         own = [call for call in calls if not call[0].startswith(("java.", "jdk."))] or calls
         frames = tuple(f"{place} in {function}" for function, place in own[:_FRAMES_SHOWN])
