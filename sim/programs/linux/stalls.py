@@ -409,7 +409,7 @@ class ListedStaller(Staller):
 
     def end(self) -> None:
         super().end()
-        for place in self._due:
+        for place in (*self._due, *(stall.place for stall in reversed(self._coming))):
             is_known = "+" in place or place in CALL_NUMBERS
             self._world.notes[f"stall at {place}"] = (
                 f"a listed stall at {place} was not made on {self._node.name}, because its thread did not get there"

@@ -122,10 +122,12 @@ def test_a_listed_stall_delays_a_call_and_ends_when_the_fault_heals(tmp_path):
 
 def test_a_listed_stall_that_is_never_made_has_a_note(tmp_path):
     only = [{"place": place, "for": "1ms"} for place in ("wirte", "program+0x10")]
+    only.append({"at": "500ms", "place": "fsync", "for": "1ms"})  # the program sleeps from before this time on
     faults = [{"at": "0s", "for": "1s", "stall": {"only": only}}]
     notes = " ".join(on_node([compile_c("int main() { sleep(2); }", tmp_path)], faults=faults).notes)
     assert "did you mean 'write'?" in notes
     assert "program+0x10 was not made" in notes
+    assert "fsync was not made" in notes
 
 
 def test_a_test_command_that_fails_under_stalls_is_a_failure_or_has_a_note(races, tmp_path):
@@ -275,6 +277,13 @@ def test_a_scan_is_cached_and_a_damaged_entry_is_replaced(tmp_path, monkeypatch)
 )
 def test_a_mangled_symbol_is_shown_as_its_path(symbol, name):
     assert code_index.CodeIndex(starts=[0], ends=[1], names=[symbol.encode()]).function_at(0) == name
+
+
+@pytest.mark.parametrize("digits", [20, 5000])
+@pytest.mark.parametrize("start", ["_ZN5races", "_RNvC5races"])
+def test_a_huge_length_in_a_mangled_symbol_ends_its_path(start, digits):
+    symbol = f"{start}{'9' * digits}lockE".encode()
+    assert code_index.CodeIndex(starts=[0], ends=[1], names=[symbol]).function_at(0).startswith("races::")
 
 
 # Shrinking and explaining.

@@ -28,7 +28,7 @@ _LOCKED = re.compile(
     rb"\xf0[\x66\x64]?[\x40-\x4f]?(?:\x0f[\xab\xb0\xb1\xb3\xba\xbb\xc0\xc1\xc7]|[\0-\x31\x80-\x87\xfe\xff])"
 )
 _EXCHANGE = re.compile(rb"[\x86\x87](?=[\x00-\xbf])")  # with memory, xchg is atomic without a prefix
-_MANGLED_PART = re.compile(r"N?[KVRO]?(?:(St)|L?(\d+))")
+_MANGLED_PART = re.compile(r"N?[KVRO]?(?:(St)|L?(\d{1,9}))")  # `int` refuses a number with thousands of digits
 
 
 class CodeIndex(msgspec.Struct, dict=True):
@@ -140,7 +140,7 @@ def _demangled(name: str) -> str:
     if name.startswith("_R"):
         at, parts = 0, []
         name = re.sub(r"(?<=[CMX])s[^\W_]*_|B\w?\w?_", "", name)  # disambiguators, and references to earlier parts
-        while length := re.compile(r"(\d+)_?").search(name, at):
+        while length := re.compile(r"(\d{1,9})_?").search(name, at):
             at = min(length.end() + int(length[1]), len(name))  # the digits may belong to a constant
             parts.append(name[length.end() : at])
         is_generic = name.startswith("_RI")  # the paths of its arguments follow its own
