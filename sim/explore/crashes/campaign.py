@@ -198,8 +198,7 @@ class _Campaign:
             search.run(kind, [*new, *repeated, *routine])
         for index in search.complete.intersection(range(len(points))):
             points[index].is_complete = True
-        # A run for each routine call would make the cost grow with the square of the workload's length.
-        self._fail_calls(search, [index for index in routine if search.repeats[index].bit_count() == 1])
+        self._fail_calls(search, self._worth_failing(search, routine))
         self._crash_recoveries(recording)
         self._try_thread_orders(recording, self._test.thread_orders)
 
@@ -313,6 +312,18 @@ class _Campaign:
         self._step(place)
 
     # Calls that fail.
+
+    def _worth_failing(self, search: Search, routine: list[int]) -> list[int]:
+        """A run for each routine call would make the cost grow with the square of the workload's length.
+
+        Only some occurrences of a write need space or can be short, so the first of each such kind is taken too.
+        """
+        firsts: dict[tuple[object, ...], int] = {}
+        for index in routine:
+            point = search.recording.points[index]
+            if errors := list(self._errors_at(search.recording, index)):
+                firsts.setdefault((signature(point), len(errors), point.offset % BLOCK == 0), index)
+        return sorted({*firsts.values(), *(index for index in routine if search.repeats[index].bit_count() == 1)})
 
     def _fail_calls(self, search: Search, indexes: list[int]) -> None:
         coverage = self.result.coverage

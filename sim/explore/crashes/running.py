@@ -24,7 +24,7 @@ from sim.programs.linux.command import Command, Installation, searching
 from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs.files import RegularFile
 from sim.programs.linux.fs.memory_fs import MemoryDirectory, MemoryFile
-from sim.programs.linux.fs.vfs import Directory, Entry
+from sim.programs.linux.fs.vfs import Directory, Entry, VNode
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.linux_machine import LinuxMachine
 from sim.programs.linux.node import LinuxNode
@@ -171,6 +171,7 @@ class _RecordingMachine(LinuxMachine):
         self.failure: str | None = None
         self.file_calls: list[tuple[str, str]] = []
         self.stacks: dict[int, Stack] = {}
+        self.synced_in_memory: set[VNode] = set()
         self.first_line = 0
         """The index in `world.printed` at which the output of the current command begins."""
         self._stacks_at = stacks_at
@@ -345,8 +346,8 @@ class _CommandNode(LinuxNode):
         super().on_listen(port)
         self.machine.recording.has_listened = True
 
-    def on_sync_in_memory(self, path: str) -> None:
-        self.machine.recording.outside_files[path] = True
+    def on_sync_in_memory(self, path: str, file: VNode) -> None:  # noqa: ARG002
+        self.machine.synced_in_memory.add(file)
 
     def _after_exit(self, code: int, message: str, location: str = "") -> None:
         machine, world = self.machine, self._node._world
@@ -367,14 +368,15 @@ class _CommandNode(LinuxNode):
         assert kernel is not None
         alive = (process for process in kernel.processes.values() if process.status is None)
         recording.left_running = [os.fsdecode(b" ".join(process.arguments)) for process in alive]
-        left = (path for path in _files_in_memory(kernel.root) if not path.endswith((OUTPUT_FILE, ".lock", ".pid")))
-        recording.outside_files = {path: recording.outside_files.get(path, False) for path in sorted(left)}
+        files = dict(_files_in_memory(kernel.root))
+        left = (path for path in sorted(files) if not path.endswith((OUTPUT_FILE, ".lock", ".pid")))
+        recording.outside_files = {path: files[path] in self.machine.synced_in_memory for path in left}
 
 
-def _files_in_memory(directory: Directory) -> Iterator[str]:
+def _files_in_memory(directory: Directory) -> Iterator[tuple[str, MemoryFile]]:
     for name, node in directory.entries.items() if isinstance(directory, MemoryDirectory) else ():
         if isinstance(node, MemoryFile) and node.size():
-            yield os.path.join(directory.path, name)
+            yield os.path.join(directory.path, name), node
         elif isinstance(node, Directory):
             yield from _files_in_memory(node)
 

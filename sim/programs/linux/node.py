@@ -24,7 +24,7 @@ from sim.programs.linux.descriptors import Console, File
 from sim.programs.linux.fs import image
 from sim.programs.linux.fs.layer_fs import Lower
 from sim.programs.linux.fs.root_fs import DATA, USER_NAME, build_root
-from sim.programs.linux.fs.vfs import Directory, walk
+from sim.programs.linux.fs.vfs import Directory, VNode, walk
 from sim.programs.linux.kernel import LinuxKernel
 from sim.programs.linux.linux_machine import LinuxMachine
 from sim.programs.linux.probes import CommandAttempt
@@ -432,7 +432,7 @@ class LinuxNode(Supervised):
     def on_unsupported(self, feature: str, executable: str) -> None:
         self._report_refusal(feature, os.path.basename(executable), "")
 
-    def on_sync_in_memory(self, path: str) -> None:
+    def on_sync_in_memory(self, path: str, file: VNode) -> None:
         if path.endswith((".lock", ".pid")):  # these are meant to vanish
             return
         note = f"{self.name} synced {path}, which is in memory and is lost at every restart; see `volumes`"

@@ -4,7 +4,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.programs.linux.running import needs_linux
+from tests.programs.linux.running import compile_c, needs_linux
 
 pytestmark = [pytest.mark.slow, needs_linux]
 
@@ -23,6 +23,14 @@ def test_the_last_of_many_writes_can_be_short(crash):
     assert crash("./stores checkpoint 20", check, faults=("full-disk",)).ok
     (finding,) = crash("./stores checkpoint 20 careless", check, faults=("full-disk",)).findings
     assert "consecutive writes" in finding.calls[0].detail
+
+
+def test_the_first_record_that_crosses_a_block_is_cut_short_even_in_a_late_commit(crash, tmp_path):
+    source = """int main() { char record[300]; memset(record, 'x', 300); int fd = open("log", O_WRONLY | O_APPEND);
+        for (int n = 0; n < 15; n++) { if (write(fd, record, 300) < 0 || fsync(fd)) return 1; write(1, "\\n", 1); } }"""
+    compile_c(source, tmp_path)
+    result = crash("./program", "[ $(wc -c < log) -ge $((300 * $(wc -l))) ]", "touch log", faults=("full-disk",))
+    assert [finding.kind for finding in result.findings] == ["full-disk"]
 
 
 def test_lines_that_stdio_would_buffer_count_from_when_they_are_printed(crash):
@@ -99,6 +107,11 @@ def test_a_file_outside_the_disk_is_named(crash):
     assert scratch.ok
     assert "/tmp/scratch" in scratch.notes[0]
     assert crash("printf x >> log && sync log && echo; echo > /tmp/wal; sync /tmp/wal", *LOG).verdict == "unknown"
+
+
+def test_a_file_outside_the_disk_counts_as_synced_after_a_rename(crash):
+    workload = "printf x >> log && sync log && echo; echo > /tmp/new; sync /tmp/new; mv /tmp/new /tmp/state"
+    assert "/tmp/state" in "".join(crash(workload, *LOG, faults=("kill",)).undecided)
 
 
 def test_a_background_process_that_is_killed_is_named(crash):

@@ -79,7 +79,7 @@ class StoredFile(File):
         Each open file description reports an error once. Linux: mm/filemap.c:file_check_and_advance_wb_err.
         """
         if isinstance(self.node, MemoryFile) and self.node.links:
-            self.kernel.observer.on_sync_in_memory(self.path)
+            self.kernel.observer.on_sync_in_memory(self.path, self.node)
         has_failed = yield from self.node.sync(thread, span)
         if self._errors is not None:
             has_failed |= self._errors.take_error()
