@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Mapping
+from http import HTTPStatus
 from typing import Literal
 
 Api = Literal["openai", "anthropic", ""]
@@ -18,6 +19,14 @@ _ANTHROPIC_ERRORS = {
     401: "authentication_error", 402: "billing_error", 403: "permission_error", 404: "not_found_error",
     413: "request_too_large", 429: "rate_limit_error", 504: "timeout_error", 529: "overloaded_error",
 }  # fmt: skip
+_REASONS = {status.value: status.phrase for status in HTTPStatus} | {
+    413: "Content Too Large", 414: "URI Too Long", 416: "Range Not Satisfiable", 422: "Unprocessable Content",
+}  # fmt: skip
+"""Python has these names of RFC 9110 only from 3.13 on."""
+
+
+def reason_of(status: int) -> str:
+    return _REASONS.get(status, "Error")
 
 
 def api_of(path: str, headers: Mapping[str, str]) -> Api:

@@ -56,11 +56,13 @@ class Replies:
 
 
 def _match(rule: Json, conversation: Conversation) -> re.Match[str] | None:
-    """A rule that calls a tool applies only if the request offers that tool."""
+    """A rule that calls a tool applies only if the request offers that tool, and a text only if it demands none."""
     tool, result = conversation.last_result or ("", "")
     if rule["after"] != tool or not re.search(rule["result"], result):
         return None
     if rule["call"] and (rule["call"] not in conversation.tools or conversation.tool_choice == "none"):
+        return None
+    if conversation.tools and conversation.tool_choice == "required" and not (rule["call"] or rule["error"]):
         return None
     return re.search(rule["when"], conversation.question)
 

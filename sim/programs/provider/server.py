@@ -18,7 +18,7 @@ from typing import Any, Protocol
 
 from sim.programs.provider import anthropic_messages, openai_chat, openai_responses
 from sim.programs.provider.conversation import Answer, BadRequest, Conversation, Event, Json, Reply, Turn
-from sim.programs.provider.errors import Api, error_response, estimated_tokens
+from sim.programs.provider.errors import Api, error_response, estimated_tokens, reason_of
 from sim.programs.provider.limits import RateLimits
 from sim.programs.provider.replies import Replies, embedding
 
@@ -72,6 +72,10 @@ class _Handler(BaseHTTPRequestHandler):
     def finish(self) -> None:
         with suppress(OSError):
             super().finish()
+
+    def version_string(self) -> str:
+        """The default has Python's version, which must not change a run."""
+        return "seedstorm-provider-standin"
 
     def log_request(self, code: int | str = "-", size: int | str = "-") -> None:  # noqa: ARG002
         print(self.command, self.path, code, flush=True)
@@ -152,7 +156,7 @@ class _Handler(BaseHTTPRequestHandler):
         return reply
 
     def _send_head(self, status: int, headers: dict[str, str]) -> None:
-        self.send_response(status)
+        self.send_response(status, reason_of(status))
         identity = {"request-id" if self._api == "anthropic" else "x-request-id": f"req_{self._serial}"}
         with self.provider.lock:
             headers = {**headers, **identity, **self.provider.limits.headers(self._api)}
