@@ -25,7 +25,7 @@ class Copy:
 
     def __init__(self, gateway: "Gateway", link: "Link", request: Request, handle: int) -> None:
         self._gateway, self._machine, self._request, self._handle = gateway, gateway.machine, request, handle
-        self._release: Callable[[], None] = link.hold().release
+        self.release_response: Callable[[], None] = link.hold().release
         self._response = Response(request.method)
         self._entry = Entry(gateway, link.connection.peer, request)
         self._entry.on_request_end()
@@ -59,7 +59,7 @@ class Copy:
             for part in self._response.feed(plain) if plain else ():
                 if isinstance(part, h11.Response):
                     self._entry.on_response_head(self._response, is_returned=False)
-                    self._release()
+                    self.release_response()
         except h11.ProtocolError:
             self._close()
         self._entry.on_progress(self._response)
@@ -67,4 +67,4 @@ class Copy:
     def _close(self) -> None:
         if self._gateway.copies.pop(self._handle, None) is not None:
             self._machine.close_socket(self._handle)
-            self._release()
+            self.release_response()

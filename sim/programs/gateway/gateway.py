@@ -62,9 +62,11 @@ class Gateway:
             self.links[connection] = Link(self, connection, handle)
 
     def on_program_end(self) -> None:
-        self.copies.clear()
         for link in list(self.links.values()):
-            link.drop_held_output()
+            link.drop_unfinished_work()
+        copies, self.copies = self.copies, {}
+        for copy in copies.values():
+            copy.release_response()
 
     def notify_program(self, handle: int, event: str, *arguments: Any) -> None:
         if self.machine.has_socket(handle):
@@ -88,6 +90,9 @@ class Gateway:
         self.note_free(protocol)
         if self.faults:
             self._note("`http` faults", protocol)
+        if self.keeps_records:
+            note = f"the records of requests lack the {protocol} traffic to {self.node.system}"
+            self.world.notes[note] = note
 
     def note_free(self, protocol: str) -> None:
         if self.has_request_costs:
@@ -123,7 +128,8 @@ class Gateway:
     def compute(self, link: Link, duration_ns: int) -> None:
         """Stop the program for so long, after all earlier work. The link's further output leaves only then."""
         if duration_ns:
-            self.world.at(self.machine.keep_busy(duration_ns), partial(self._after_computing, link.hold()))
+            end_ns = self.machine.keep_busy(duration_ns)
+            self.world.at(end_ns, partial(self._after_computing, link.hold(is_work=True)))
 
     def _after_computing(self, hold: Hold) -> None:
         hold.release()

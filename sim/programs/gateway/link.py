@@ -4,6 +4,7 @@ import errno
 from collections import deque
 from collections.abc import Callable
 from functools import partial
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from sim.programs.gateway.relay import Relay
@@ -18,14 +19,18 @@ _TLS_HEADER_BYTES = 5
 
 
 class Hold:
-    """Keeps the later output of a link back until `release`."""
+    """Keeps the later output of a link back until `release`. With `is_work`, the program is still computing it."""
 
-    def __init__(self, on_release: Callable[[], None]) -> None:
-        self.is_released, self._on_release = False, on_release
+    def __init__(self, on_release: Callable[[], None], *, is_work: bool) -> None:
+        self.is_released, self.is_work, self._on_release = False, is_work, on_release
 
     def release(self) -> None:
         self.is_released = True
         self._on_release()
+
+
+def _is_finished(output: Hold | Callable[[], None]) -> bool:
+    return not isinstance(output, Hold) or output.is_released or not output.is_work
 
 
 class Link:
@@ -145,12 +150,13 @@ class Link:
         self.connection.closed_by_process = self.connection.closed_by_process or bool(self._output)
         self._in_order(self.connection.abort if abort else self.connection.close)
 
-    def drop_held_output(self) -> None:
-        """The program has died. If it had closed the connection, that happens now."""
-        if self._output:
-            self._output.clear()
+    def drop_unfinished_work(self) -> None:
+        """The program has ended. What it was still computing is lost, but not what a fault holds back."""
+        kept = deque(takewhile(_is_finished, self._output))
+        if len(kept) < len(self._output):
+            self._output = kept
             if self.connection.closed_by_process:
-                self.connection.close()
+                self._in_order(self.connection.close)
 
     # From the relay.
 
@@ -170,8 +176,8 @@ class Link:
             if alert := self._front.take_output():
                 self.connection.write(alert)
 
-    def hold(self) -> Hold:
-        self._output.append(hold := Hold(self._flush))
+    def hold(self, *, is_work: bool = False) -> Hold:
+        self._output.append(hold := Hold(self._flush, is_work=is_work))
         return hold
 
     def end(self, *, is_clean: bool, resets: bool = False) -> None:

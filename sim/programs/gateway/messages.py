@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from http import HTTPStatus
 from typing import Final
 
 import h11
+
+from sim.programs.provider.errors import reason_of
 
 KEPT_BYTES_MAX: Final = 1 << 20
 _REQUEST_LINE = re.compile(rb"[A-Z]+ (\S+ HTTP/1\.[01]\r?\n|/\S{1000,}( HTTP/1\.[01]\r?| H?T?T?P?/?1?\.?)?$)")
@@ -154,10 +155,6 @@ def written_head(head: h11.Response | h11.InformationalResponse, *, closes: bool
     if closes:
         headers = [*(header for header in headers if header[0].lower() != b"connection"), (b"connection", b"close")]
     return line + header_lines(headers)
-
-
-def reason_of(status: int) -> str:
-    return next((known.phrase for known in HTTPStatus if known == status), "Error")
 
 
 def written_response(status: int, headers: dict[str, str], body: bytes, method: str) -> bytes:

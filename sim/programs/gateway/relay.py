@@ -18,12 +18,11 @@ from sim.programs.gateway.messages import (
     Response,
     begins_request,
     header_lines,
-    reason_of,
     written_head,
     written_response,
 )
 from sim.programs.gateway.records import Entry
-from sim.programs.provider.errors import api_of, error_response
+from sim.programs.provider.errors import api_of, error_response, reason_of
 
 if TYPE_CHECKING:
     from sim.programs.gateway.link import Link
@@ -71,7 +70,7 @@ class Relay:
                 data = self._read_request(data, passed)
             except h11.ProtocolError:
                 passed += self._withheld or b""
-                self._other_protocol = ""
+                self._other_protocol = "malformed HTTP"
         if self._other_protocol:
             self._gateway.note_untouched(self._other_protocol)
         return bytes(passed if self._link.is_ended else passed + data)
@@ -79,6 +78,9 @@ class Relay:
     def _read_request(self, data: bytes, passed: bytearray) -> bytes:
         """Add to `passed`, and return the bytes of the next request."""
         if self._request is None:
+            if (rest := data.lstrip(b"\r\n")) != data:  # RFC 9112, section 2.2
+                passed += data[: len(data) - len(rest)]
+                return rest
             self._request, self._exchange = Request(), None
             may_refuse = (self._gateway.faults or self._link.server_name) and not self._unanswered
             self._withheld = bytearray() if may_refuse else None
@@ -97,6 +99,8 @@ class Relay:
             if self._refusal is not None:
                 self._answer_with_error(self._exchange, self._refusal)
                 self._link.leave_program()
+            elif request.method == "CONNECT":
+                self._other_protocol = "tunnelled"
         return request.surplus
 
     def _awaits_body(self, request: Request) -> bool:
