@@ -23,7 +23,8 @@ class EffectsOnce(Check):
 
     `requests` are globs such as `POST /refunds`; by default every POST and PATCH counts, except those to a model
     provider. Two requests are the same if their paths and the fields `by` are equal, by default all fields of the
-    query and the body. The key is a header such as `Idempotency-Key`, or the field `key`.
+    query and the body. The key is a header such as `Idempotency-Key`, or the field `key`. The result is unknown if an
+    attempt that the server never answered has such a twin, because the server may have carried it out.
 
     Example: ``effects-once: {requests: POST /refunds, by: order}``
     """
@@ -42,8 +43,10 @@ class EffectsOnce(Check):
         self._by, self._key, self._system = (by,) if isinstance(by, str) else by, key, system
 
     def conclude(self, record: RunRecord) -> Verdict:
-        effects = list(filter(self._is_effect, record.requests))
-        if not effects:
+        selected = list(filter(self._is_selected, record.requests))
+        effects = [request for request in selected if request.was_carried_out]
+        doubt = self._doubt(selected)
+        if not effects and doubt is None:
             where = self._system or "an external system"
             return nothing_judged(self.name, f"{where} carried out no {' or '.join(self._globs)}; {_ONLY_EXTERNAL}")
         first_by_content: dict[tuple[str, ...], ReceivedRequest] = {}
@@ -52,15 +55,35 @@ class EffectsOnce(Check):
                 found = f"{_name_of(request)} has no field {missing[0]!r}, only {', '.join(request.fields) or 'none'}"
                 return Verdict(self.name, "unknown", f"{found}; correct `by`, or narrow `requests`")
             first = first_by_content.setdefault(self._content_of(request), request)
-            if first is not request and not (self._key_of(first) and self._key_of(first) == self._key_of(request)):
+            if first is not request and not self._share_key(first, request):
                 return self._failure(first, request)
+        if doubt is not None:
+            return doubt
         repeats = len(effects) - len(first_by_content)
         detail = f"{format_count(len(first_by_content), 'effect')}, {format_count(repeats, 'repetition')} with a key"
         return Verdict(self.name, "pass", detail, work=len(effects))
 
-    def _is_effect(self, request: ReceivedRequest) -> bool:
+    def _doubt(self, requests: Sequence[ReceivedRequest]) -> Verdict | None:
+        """A server such as uvicorn goes on handling a request whose caller has left, but writes no response."""
+        first_by_content: dict[tuple[str, ...], ReceivedRequest] = {}
+        for request in requests:
+            if not _may_be_carried_out(request) or any(name not in request.fields for name in self._by):
+                continue
+            first = first_by_content.setdefault(self._content_of(request), request)
+            if first is not request and not self._share_key(first, request):
+                detail = (
+                    f"{request.system} got {_name_of(request)} twice without a common idempotency key, and may have "
+                    "carried out an attempt that it never answered; send a key, or read its state in `verify`"
+                )
+                return Verdict(self.name, "unknown", detail, because=(_describe(first), _describe(request)))
+        return None
+
+    def _share_key(self, first: ReceivedRequest, second: ReceivedRequest) -> bool:
+        return bool(self._key_of(first)) and self._key_of(first) == self._key_of(second)
+
+    def _is_selected(self, request: ReceivedRequest) -> bool:
         """The copy that a fault makes is not the caller's doing."""
-        if not request.was_carried_out or request.fault == "copy" or request.tokens:
+        if request.fault == "copy" or request.tokens:
             return False
         is_selected = any(fnmatchcase(f"{request.method} {request.path}", glob) for glob in self._globs)
         return is_selected and self._system in ("", request.system)
@@ -124,6 +147,14 @@ class TokenBudget(Check):
         heading = f"the costliest prompt was sent {format_count(len(costliest), 'time')}:"
         because = (heading, *map(_describe, costliest[:_LINES_MAX]))
         return Verdict(self.name, "fail", detail, at_ns=exceeded_at_ns, because=because, variant="over-budget")
+
+
+def _may_be_carried_out(request: ReceivedRequest) -> bool:
+    """A record gets its body only when all of it has arrived."""
+    if request.status is not None or request.fault == "refused":
+        return request.was_carried_out
+    announces_body = "transfer-encoding" in request.headers or int(request.headers.get("content-length", 0)) > 0
+    return bool(request.body) or not announces_body
 
 
 def _of_costliest_prompt(requests: Sequence[ReceivedRequest]) -> list[ReceivedRequest]:
