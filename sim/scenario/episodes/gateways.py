@@ -10,7 +10,7 @@ from sim.faults.fault import FAULTS, YamlOptions, log_uniform
 from sim.faults.http import VARIANTS
 from sim.faults.kinds import expanded
 from sim.model import find_model
-from sim.scenario.deployment import servers_for_faults, software_of
+from sim.scenario.deployment import server_names, servers_for_faults, software_of
 from sim.scenario.planned import PlannedFault
 from sim.scenario.roles import roles_of
 from sim.scenario.schema import Scenario
@@ -23,6 +23,7 @@ _STOPS = ("crash", "deploy", "kill", "pause")
 _MAKE_CALLERS_WAIT = ("rate-limit", "stalled-response")  # they come last, or the others would meet no request
 _ROUND = 10 * SECOND
 _WRITES_OF_DATA_TYPES = ("put", "cas", "append", "add", "enqueue", "acquire", "txn")
+_Drawn = tuple[str, YamlOptions, int, int]  # the verb, its options, when it begins, and how long it lasts
 
 
 def with_added_faults(
@@ -53,9 +54,9 @@ def _added_faults(scenario: Scenario, seed: int) -> list[PlannedFault]:
         entry, stream = scenario.systems[system], Stream(seed, "nemesis", "requests", system)
         if software_of(entry) in ("actors", "maelstrom"):
             continue
-        drawn: list[tuple[str, YamlOptions, int, int]] = []
+        drawn: list[_Drawn] = []
         if roles[system] in ("service", "external") and {"http", "partition"}.isdisjoint(excluded):
-            drawn += _http_faults(_variants_for(scenario, excluded), span, stream)
+            drawn += _without_peers(scenario, system, _http_faults(_variants_for(scenario, excluded), span, stream))
         may_kill = {"oom", "process-crash"}.isdisjoint(excluded) and "max_down" not in nemesis.model_fields_set
         if entry.parameters.get("memory") and roles[system] != "external" and may_kill and stream.child("oom").below(2):
             drawn.append(
@@ -77,9 +78,18 @@ def _variants_for(scenario: Scenario, excluded: list[str]) -> dict[str, YamlOpti
     return {name: options for name, options in VARIANTS.items() if may_repeat or "duplicate" not in options}
 
 
-def _http_faults(
-    variants: dict[str, YamlOptions], span: Range, stream: Stream
-) -> Iterator[tuple[str, YamlOptions, int, int]]:
+def _without_peers(scenario: Scenario, system: str, drawn: Iterator[_Drawn]) -> Iterator[_Drawn]:
+    """The servers of one system reach each other without a gateway, so none gets an answer that was never sent."""
+    names = server_names(scenario)
+    others = [f"{other}/servers" for other in names if other != system]
+    for verb, options, at_ns, for_ns in drawn:
+        if len(names[system]) == 1 or "from" not in options:
+            yield verb, options, at_ns, for_ns
+        elif others:
+            yield verb, {**options, "from": others}, at_ns, for_ns
+
+
+def _http_faults(variants: dict[str, YamlOptions], span: Range, stream: Stream) -> Iterator[_Drawn]:
     """Deal all variants in each round. Most wait for a few requests, so that they act even if requests are rare."""
     rounds = min(3, max(1, (span.high - span.low) // _ROUND))
     shuffles = (stream.shuffled(list(variants)) for _ in range(rounds))
