@@ -16,6 +16,8 @@ async def asgi(scope, receive, send):
     while (await receive()).get("more_body"):
         pass
     print("handled", scope["method"], scope["path"], flush=True)
+    if scope["path"] == "/slow":
+        await asyncio.sleep(0.5)
     if scope["path"] == "/stream":
         await send({"type": "http.response.start", "status": 200, "headers": [(b"content-type", b"text/event-stream")]})
         for event in EVENTS:

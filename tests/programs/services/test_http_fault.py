@@ -96,6 +96,13 @@ def test_a_stalled_response_goes_on_when_the_fault_heals(calls, server):
     assert printed(impatient, "got") == ["200 TimeoutError 01"]
 
 
+@pytest.mark.parametrize("server", ["asgi", "wsgi"])
+def test_a_stalled_response_outlives_the_program_that_wrote_it(calls, server):
+    crash = {"at": "1s", "for": "100ms", "crash": {"nodes": "web/n1", "disk": "keep"}}
+    result = sim.run(calls(server, ["0.6 GET /stream"], http(stall=True), crash))
+    assert (printed(result, "got"), times(result, "got")) == ([STREAM], [1.5])
+
+
 def test_the_options_select_requests(calls):
     requests = ["0.6 GET /a/1", "0.7 POST /b", "0.8 POST /a/2?x=1", "0.9 POST /a/3"]
     result = sim.run(calls("asgi", requests, http(status=500, body="no", method="post", path="/a/*", count=1)))
@@ -204,6 +211,21 @@ def test_other_traffic_passes_untouched(project, request_text, response):
     assert any("did not touch the HTTP/2 or gRPC traffic" in note for note in result.notes) == ("PRI" in request_text)
 
 
+def test_an_empty_line_before_a_request_is_ignored(project):
+    """RFC 9112, section 2.2."""
+    requests = ["POST /a HTTP/1.1\r\nHost: web\r\nContent-Length: 1\r\n\r\nx\r\n", "\r\n" + GET]
+    project.write(raw=RAW)
+    web = system(main="raw:serve", arguments=["HTTP/1.1 204 No Content\r\n\r\n"]) | {"role": "external"}
+    systems = {"web": web, "app": system(main="raw:call", arguments=requests, supervisor="never")}
+    result = project.run(version=2, systems=systems)
+    assert [request.path for request in result.requests] == ["/a", "/"]
+
+
+def test_a_note_says_that_requests_could_not_be_read(project):
+    result = raw(project, ["GET / HTTP/1.1\r\n\r\n"], ["HTTP/1.1 200 OK\r\n\r\n"], http(at="0s", status=503))
+    assert "`http` faults did not touch the malformed HTTP traffic to web" in result.notes
+
+
 @pytest.mark.parametrize(
     ("options", "message"),
     [
@@ -235,6 +257,11 @@ def test_auto_draws_it_in_version_3_but_not_for_stores(calls):
     assert not drawn(calls("asgi", [], version=3, nemesis={"except": ["http"]}))
     of_store = drawn(calls("asgi", [], version=3, nemesis="auto", web={"role": "store"}))
     assert {fault.nodes for fault in of_store} == {("app/random:1",)}
+
+
+def test_auto_puts_no_gateway_between_the_servers_of_one_system(calls):
+    faults = drawn(calls("asgi", [], version=3, nemesis="auto", web={"nodes": 3}))
+    assert {fault.from_ for fault in faults if fault.status and fault.nodes == ("web/random:1",)} == {("app/servers",)}
 
 
 def test_some_seeds_stop_no_program_if_there_is_an_external_system(calls):
@@ -279,6 +306,27 @@ def test_an_effect_counts_even_if_its_caller_got_an_error(calls, requests, optio
         verdict(sim.run(calls("asgi", requests, http(status=502, handled=True), **external)), "effects-once").status
         == status
     )
+
+
+@pytest.mark.parametrize(("header", "status"), [("", "unknown"), ("Idempotency-Key:a", "pass")])
+def test_an_attempt_whose_caller_left_may_have_had_its_effect(calls, header, status):
+    requests = ["0.1 POST /pay", f"0.5 POST /slow {header}", f"2 POST /slow {header}"]
+    external = {"web": {"role": "external"}, "checks": ["effects-once"]}
+    result = sim.run(calls("asgi", requests, environment={"TIMEOUT": "0.2"}, **external))
+    assert printed(result, "handled").count("POST /slow") == 2
+    assert verdict(result, "effects-once").status == status
+
+
+def test_an_incomplete_request_has_no_effect(project):
+    project.write(raw=RAW)
+    head = "POST /pay HTTP/1.1\r\nHost: web\r\nContent-Length: 9\r\n\r\n"
+    systems = {
+        "web": system(main="raw:serve") | {"role": "external"},
+        "app": system(2, main="raw:call", arguments=[head]),
+    }
+    result = project.run(version=2, systems=systems, checks=["effects-once"])
+    assert len(result.requests) == 2
+    assert "carried out no POST" in verdict(result, "effects-once").detail
 
 
 def test_a_refused_request_has_no_effect_but_costs_tokens(calls):
