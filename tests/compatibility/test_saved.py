@@ -104,7 +104,7 @@ def test_a_run_without_a_trace_gets_its_messages_if_the_seed_still_gives_it(
     project = Path(shutil.copytree(HERE / "project", tmp_path / "project"))
     shutil.copytree(HERE / "saved" / release, project / "runs")
     done = command(project, "report runs/failover/2 -o page.html")
-    assert ("with the current code seed 2 gives another run" not in done.stderr) == is_repeated
+    assert ("with the current code, seed 2 gives another run" not in done.stderr) == is_repeated
     assert (page_data((project / "page.html").read_text())["messages"]["total"] > 0) == is_repeated
 
 

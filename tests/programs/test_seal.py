@@ -153,4 +153,4 @@ def test_a_kernel_without_filters_is_reported_once(tmp_path: Path) -> None:
     (tmp_path / "seal.yaml").write_text(SCENARIO.replace("nodes: 1", "nodes: 2"))
     command = [sys.executable, "-m", "sim", "run", "seal.yaml"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, preexec_fn=forbid_filters)
-    assert done.stdout.count("takes no seccomp filter") == 1
+    assert done.stdout.count("does not support seccomp filters") == 1

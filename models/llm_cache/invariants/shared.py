@@ -41,6 +41,13 @@ class ExcusableInvariant(ServingInvariant):
         """Return whether a fault has damaged the disk of the emitting node, or wiped it since `earlier`."""
         return bool(record.disturbances.causing("damage").losing(emitted.node, earlier.t_ns, emitted.t_ns))
 
+    def started_without_state(self, record: RunRecord, _: Emitted, emitted: Emitted) -> bool:
+        """Return whether the emitting node may have lost the version and the epoch that it had saved.
+
+        The node then behaves like a new one until it has learned them again, which may be after further restarts.
+        """
+        return bool(record.disturbances.damaging(emitted.node).during(0, emitted.t_ns))
+
     def fail_unless(self, emitted: Emitted, variant: str, problem: str, earlier: Emitted, *excuses: Excuse) -> None:
         """Report a violation at the end of the run, unless one of the excuses holds."""
         self._suspects.append((emitted, variant, problem, earlier, excuses))

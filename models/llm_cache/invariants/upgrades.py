@@ -125,9 +125,13 @@ class DrainsGracefully(ExcusableInvariant):
         drain, start = self._drains.get(emitted.node), self._starts[emitted.node]
         if drain is None:
             self.fail_unless(
-                emitted, "needless", "the engine gave up its cache without an upgrade", start, self.disk_lost
+                emitted,
+                "needless",
+                "the engine gave up its cache without an upgrade",
+                start,
+                self.started_without_state,
             )
         elif emitted.event.canceled and emitted.t_ns - drain.t_ns + DRAIN_MARGIN < self.settings.drain // 2:
             problem = f"the engine aborted {emitted.event.canceled} attempts before its time limit"
             early = off_by(self.settings.drain // 2 - DRAIN_MARGIN - (emitted.t_ns - drain.t_ns), drain.t_ns)
-            self.fail_unless(emitted, "too-short", problem, drain, early, self.disk_lost)
+            self.fail_unless(emitted, "too-short", problem, drain, early, self.started_without_state)

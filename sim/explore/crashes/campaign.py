@@ -300,7 +300,7 @@ class _Campaign:
             self._note_refusals(recording)
             if recording.outcome.is_rejection:
                 note = f"with another thread order, the workload {recording.outcome.failure}"
-                self.result.notes += [] if note in self.result.notes else [note]
+                self.result.undecided += [] if note in self.result.undecided else [note]
             if (calls := _order_of(recording)) not in seen:
                 seen.add(calls)
                 search = self._search(History(recording), self._test.states, partial(self._on_other_state, place))

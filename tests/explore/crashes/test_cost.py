@@ -55,17 +55,17 @@ def test_ten_times_the_commits_take_at_most_fifteen_times_the_checks(crash):
 
 
 def test_a_large_file_is_few_points_and_is_not_kept_in_memory(crash):
-    check = "if [ -e model ]; then [ $(stat -c %s model) = 60000000 ]; else ! read -r line; fi"
+    check = "if [ -e model ]; then [ $(stat -c %s model) = 120000000 ]; else ! read -r line; fi"
     crash("./stores setup")  # loads the modules
     tracemalloc.start()
     try:
-        result = crash("./stores checkpoint 3000", check, faults=("failing-fsync",))
+        result = crash("./stores checkpoint 6000", check, faults=("failing-fsync",))
         _, peak_bytes = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
     assert result.ok
     assert len(result.points) < 50
-    assert peak_bytes < 55_000_000
+    assert peak_bytes < 80_000_000  # two thirds of the file
 
 
 def test_states_of_a_known_cause_are_skipped(crash):
