@@ -153,8 +153,9 @@ class _Shrinker:
         try:
             case = self._full_length_case = self._make_explicit()
             before = self._size = self._original_size(case)
-            case = self._full_length_case = fewest_stalls(case, self._tester)
-            self._report_progress(case)
+            if (reduced := fewest_stalls(case, self._tester)) != case:
+                case = self._full_length_case = reduced
+                self._report_progress(case)
             case = remove_randomness(case, self._tester)
             self._report_progress(case)
             case = self._without_early_stop(self._shrink_to_fixpoint(case))

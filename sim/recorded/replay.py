@@ -328,6 +328,7 @@ class Replay:
                     break
                 answers.append((yield from self._send(request)))
                 self._judge_answer(request, answers[-1], is_all_well=not world.has_seen_fault)
+                self._note_refusal(request, answers[-1].reply)
                 yield self.options.every
             while self._epilogue_ns is None:
                 yield _POLL_NS
@@ -369,9 +370,11 @@ class Replay:
             self._conclude(_HEALTHY, "fail", detail, f"{name}: {reply.status}", _excerpt(reply))
             return
         self._conclude(_HEALTHY, "pass", "no request got a 5xx while all systems were ready")
+
+    def _note_refusal(self, request: Request, reply: Reply | None) -> None:
         was_refused = request.recorded is not None and request.recorded.status >= 400
-        if reply.status >= 400 and not (was_refused or self._world.has_seen_fault):
-            text = f"{request.place}: without faults, {name} gets status {reply.status}"
+        if reply is not None and 400 <= reply.status < 500 and not (was_refused or self._world.has_seen_fault):
+            text = f"{request.place}: without faults, {request.name} gets status {reply.status}"
             self._note(f"status of {request.place}", ": ".join((text, *_excerpt(reply))))
 
     def _judge_stores(self, baseline: Baseline, answers: Sequence[_Answer]) -> Generator[int | Job, Any, list[Request]]:

@@ -164,7 +164,7 @@ def test_the_seed_runs_again_once_and_says_so(capsys: pytest.CaptureFixture[str]
 def test_a_run_that_comes_out_differently_is_refused() -> None:
     from dataclasses import replace
 
-    with pytest.raises(NotRecordable, match="came out differently"):
+    with pytest.raises(NotRecordable, match="diverged"):
         frames.messages(replace(storm(), fingerprint="0" * 32))
     with pytest.raises(NotRecordable, match="does not know its scenario"):
         frames.messages(replace(storm(), loaded=None))

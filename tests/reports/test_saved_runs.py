@@ -85,7 +85,7 @@ def test_recording_a_failure_does_not_repeat_what_the_model_prints(capsys: pytes
 def test_a_run_that_cannot_be_repeated_keeps_its_verdict(capsys: pytest.CaptureFixture[str]) -> None:
     write_model(SOURCE.replace("300 * MS", "next(LATER) * MS") + "LATER = iter(range(300, 400))")
     assert main(["run", "relay.yaml"]) == 1
-    assert "saved without its messages: relay seed 1 came out differently" in capsys.readouterr().err
+    assert "saved without its messages: relay seed 1 diverged" in capsys.readouterr().err
     assert sim.open_run(FOLDER).failed
 
 

@@ -125,7 +125,7 @@ def test_a_surge_ends_when_the_settle_phase_begins() -> None:
         ("{except: [latency]}", "did you mean 'delay'"),
         ("{except: [torn]}", "did you mean 'power-cut'"),
         ("{except: [disk], also: [bit-rot]}", "`except` leaves out 'bit-rot'"),
-        ("{auto: true, every: 1s}", "each seed of `auto` draws this"),
+        ("{auto: true, every: 1s}", "`auto` chooses this for each seed"),
         ("{every: 1s}", "missing, expected a key 'kinds'"),
         ("{every: 1s, kinds: {crash: 1}, also: [wipe]}", "goes only with `auto: true`"),
         ("{except: [crash, link, clock, disk, pause, partition]}", "no kind of fault is left"),

@@ -160,7 +160,7 @@ def test_the_fixture_takes_a_scenario(sim_crash, project):
         ((), "expected a scenario file or --workload COMMAND, found neither"),
         (("app/counter.yaml", "--workload", "true"), "found both"),
         (("app/counter.yaml", "--check", "true"), "--check applies only to --workload"),
-        (("--workload", "true", "--for", "1m"), "--for applies only to a scenario"),
+        (("--workload", "true", "--depth", "2"), "--depth applies only to a scenario"),
         (("app/counter.yaml", "--faults", "lost-replies"), "did you mean 'lost-reply'?"),
         (("app/absent.yaml",), "there is no such file"),
     ],
