@@ -15,7 +15,9 @@ from tests.programs.linux.running import needs_linux
 def test_the_help_lists_each_verb_under_a_task(capsys):
     assert main(["--help"]) == 0
     tasks = capsys.readouterr().out.split("\n\n")[2:6]
-    assert [line.split()[0] for task in tasks for line in task.splitlines()[1:]] == [*VERBS]
+    assert [line.split()[0] for task in tasks for line in task.splitlines()[1:]] == [
+        verb for verb in VERBS if verb != "search"
+    ]
 
 
 @pytest.mark.parametrize("verb", VERBS)

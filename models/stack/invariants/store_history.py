@@ -66,7 +66,7 @@ class StoreLinearizable(Check):
         self._groups = groups
         self._verdicts = verdicts
         self._budget = 500_000
-        self._calls: dict[int, _Call] = {}  # by the id of the event, which the value keeps alive
+        self._calls: list[_Call] = []
         self._position = 0
 
     @override
@@ -76,12 +76,12 @@ class StoreLinearizable(Check):
     @sees(StoreCalled)
     def on_call(self, emitted: Emitted[StoreCalled]) -> None:
         self._position += 1
-        self._calls[id(emitted.event)] = _Call(emitted, self._position)
+        self._calls.append(_Call(emitted, self._position))
 
     @sees(StoreReplied)
     def on_reply(self, emitted: Emitted[StoreReplied]) -> None:
         self._position += 1
-        call = self._calls[id(emitted.event.call)]
+        call = next(call for call in reversed(self._calls) if call.call.event is emitted.event.call)
         call.reply, call.ended = emitted, self._position
 
     @override
@@ -89,7 +89,7 @@ class StoreLinearizable(Check):
         verdicts: dict[str, Verdict] = {}
         left_out = []
         for layer, servers in self._groups.items():
-            calls = [call for call in self._calls.values() if call.call.event.server in servers]
+            calls = [call for call in self._calls if call.call.event.server in servers]
             if record.byzantine.intersection(call.call.node for call in calls).difference(servers):
                 left_out.append(f"{layer}: left out, because a Byzantine node called it")
             elif (verdict := self._judge(layer, calls, record)) is not None:

@@ -193,7 +193,7 @@ def test_a_spin_that_counts_goes_on_and_the_run_says_so(tmp_path: Path, monkeypa
     monkeypatch.setattr("sim.programs.linux.spinning.COMPUTING_MAX", 10**7)
     result = on_node([compile_c(with_helper('while (!flag) rounds++; puts("done");'), tmp_path)])
     assert output(result) == ["done"]
-    assert "(waiter) of program counts the rounds" in caveats(result)[0]
+    assert "(waiter) of program counts the iterations" in caveats(result)[0]
 
 
 @pytest.mark.parametrize(

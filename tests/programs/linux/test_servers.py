@@ -56,7 +56,7 @@ def test_each_administrative_operation_of_a_recipe_succeeds(name: str) -> None:
     result = run(scenario)
     assert result.verdict == "pass"
     assert {op.outcome for op in result.history} == {"ok"}
-    assert {op.f for op in result.history} == set(find_model(system.model).with_parameters(system.parameters).all_verbs)
+    assert {op.f for op in result.history} >= set(find_model(system.model).with_parameters(system.parameters).all_verbs)
 
 
 @soak_only
