@@ -49,11 +49,13 @@ include scenarios/servers/install/more-servers.mk $(wildcard scenarios/findings/
 # Hundreds of tests start a process, and each would compile the sources again where Python may write no bytecode.
 unexport PYTHONDONTWRITEBYTECODE
 
-test: $(VENV)/.tools  ## the quick tests; with CI=true, all
-	$(BIN)/python -m pytest -n $(JOBS) -q
+test: $(VENV)/.tools  ## the quick tests; with CI=true, also the slow ones and a sample of the nightly ones
+	$(BIN)/python -m pytest -n $(JOBS) -q $(ARGS)
 
-slow-tests: $(VENV)/.tools  ## only the tests that `make test` leaves to CI
-	CI=true $(BIN)/python -m pytest -n $(JOBS) -q -m slow
+nightly: $(VENV)/.tools  ## all tests, including every planted bug and the large servers
+	SEEDSTORM_NIGHTLY=1 $(BIN)/python -m pytest -n $(JOBS) -q $(ARGS)
+
+slow-tests: nightly  ## another name for it
 
 lint: $(VENV)/.tools  ## style and types
 	$(BIN)/ruff check .

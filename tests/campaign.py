@@ -1,7 +1,7 @@
 """How much the tests try.
 
-`make test` takes a few minutes. Where `CI` is set, as continuous integration does, the same command also runs the
-slow tests (see slow.py), so every change is tested whole. `make soak` tries further seeds.
+`make test` takes a few minutes. Where `CI` is set, the same command also runs the slow tests, and a sample of the
+slowest (see slow.py). `make nightly` runs them all, and `make soak` tries further seeds.
 """
 
 import os
@@ -11,7 +11,10 @@ import pytest
 SOAK = "SEEDSTORM_SOAK" in os.environ
 """Set by `make soak`."""
 
-CI = SOAK or "CI" in os.environ
+NIGHTLY = SOAK or "SEEDSTORM_NIGHTLY" in os.environ
+"""Set by `make nightly`."""
+
+CI = NIGHTLY or "CI" in os.environ
 """Whether tests that take long run too."""
 
 soak_only = pytest.mark.skipif(not SOAK, reason="a campaign over further seeds; `make soak` runs it")

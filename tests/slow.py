@@ -1,46 +1,110 @@
-"""Leaves slow tests to continuous integration, and says in one line how many were skipped for each reason.
+"""Decides which tests run in `make test`, in continuous integration, and in `make nightly`.
 
-A test that needs a server, or more than a second of the processor, has `@pytest.mark.slow`. If the tests of a file
-share a costly run, the whole file has the mark. The summary names the tests that clearly lack it. They do not fail,
-because machines differ.
+`slow.txt` lists each test case that needs more than a second, with its measured time. `make test` skips these cases.
+Continuous integration runs them, except for the nightly ones: those that need over `NIGHTLY_S`, and those with the mark
+`nightly`. Of these it runs a sample, which changes with each commit. `--record-slow` updates the list.
 """
 
 import os
+import subprocess
+import zlib
 from collections import Counter
+from pathlib import Path
 
 import pytest
 
-from tests.campaign import CI
+from tests.campaign import CI, NIGHTLY
 
-CLEARLY_SLOW_S = 3
+SLOW_S, CLEARLY_SLOW_S, NIGHTLY_S = 1, 3, 6
+TURNS = 8
+"""Continuous integration runs one of this many nightly tests."""
+LIST = "tests/slow.txt"
+
+_shared_setups_s = {}
 
 
-def pytest_collection_modifyitems(items):
+def read_list(root):
+    """Return the seconds of each slow test case, by its id."""
+    path = Path(root, LIST)
+    lines = path.read_text("utf-8").splitlines() if path.exists() else []
+    return {name: float(seconds) for seconds, name in (line.split(" ", 1) for line in lines)}
+
+
+def current_turn(root):
+    """Return the number of the sample. SEEDSTORM_TURN repeats that of another commit."""
+    if "SEEDSTORM_TURN" in os.environ:
+        return int(os.environ["SEEDSTORM_TURN"]) % TURNS
+    try:
+        count = subprocess.check_output(["git", "rev-list", "--count", "HEAD"], cwd=root, stderr=subprocess.DEVNULL)
+    except (OSError, subprocess.CalledProcessError):
+        return 0
+    return int(count) % TURNS
+
+
+def pytest_addoption(parser):
+    parser.addoption("--record-slow", action="store_true", help=f"write the times of the tests that ran to {LIST}")
+
+
+def pytest_collection_modifyitems(config, items):
+    if NIGHTLY:
+        return
+    seconds, turn = read_list(config.rootpath), current_turn(config.rootpath)
     for item in items:
-        if not CI and item.get_closest_marker("slow"):
-            item.add_marker(pytest.mark.skip("left to CI; `CI=true make test` runs them"))
+        if item.get_closest_marker("always"):
+            continue
+        is_marked, is_slow = item.get_closest_marker("nightly") is not None, item.nodeid in seconds
+        is_nightly = is_marked or seconds.get(item.nodeid, 0) > NIGHTLY_S
+        if not CI and (is_slow or is_marked):
+            item.add_marker(pytest.mark.skip("slow; `CI=true make test` or `make nightly` runs them"))
+        elif is_nightly and zlib.crc32(item.nodeid.encode()) % TURNS != turn:
+            item.add_marker(pytest.mark.skip(f"not in sample {turn} of the nightly tests; `make nightly` runs them"))
+
+
+def _cpu_s():
+    return sum(os.times()[:4])
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_fixture_setup(fixturedef):
+    began_s = _cpu_s()
+    try:
+        return (yield)
+    finally:
+        if fixturedef.scope != "function":
+            _shared_setups_s[fixturedef] = _cpu_s() - began_s
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item):
-    item.began_cpu_s = sum(os.times()[:4])
+    item.began_cpu_s = _cpu_s()
     return (yield)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item):
+    """A test that shares a slow fixture is slow too, because it pays for the fixture if it runs alone."""
     report = yield
-    is_marked = item.get_closest_marker("slow") or item.get_closest_marker("always")
-    report.unmarked_cpu_s = 0 if is_marked else sum(os.times()[:4]) - item.began_cpu_s
+    fixtures = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {})
+    shared_s = sum(_shared_setups_s.get(fixture, 0) for group in fixtures.values() for fixture in group)
+    report.cost_s = max(_cpu_s() - item.began_cpu_s, min(shared_s, NIGHTLY_S))
+    report.is_exempt = item.get_closest_marker("always") is not None
     return report
 
 
-def pytest_terminal_summary(terminalreporter):
+def pytest_terminal_summary(terminalreporter, config):
     reasons = Counter(
         report.longrepr[2].removeprefix("Skipped: ") for report in terminalreporter.stats.get("skipped", ())
     )
     for reason, count in reasons.most_common():
         terminalreporter.write_line(f"{count} skipped: {reason}")
-    for report in terminalreporter.stats.get("passed", ()):
-        if report.unmarked_cpu_s > CLEARLY_SLOW_S:
-            terminalreporter.write_line(f"needs @pytest.mark.slow ({report.unmarked_cpu_s:.0f} s): {report.nodeid}")
+    seconds = read_list(config.rootpath)
+    passed = [report for report in terminalreporter.stats.get("passed", ()) if not report.is_exempt]
+    if config.getoption("--record-slow"):
+        seconds |= {report.nodeid: report.cost_s for report in passed}
+        files = {name: config.rootpath / name.partition("::")[0] for name in seconds}
+        kept = sorted(name for name, cost_s in seconds.items() if cost_s >= SLOW_S and files[name].exists())
+        Path(config.rootpath, LIST).write_text("".join(f"{seconds[name]:.0f} {name}\n" for name in kept), "utf-8")
+        return
+    for report in passed:
+        if report.cost_s > CLEARLY_SLOW_S and report.nodeid not in seconds:
+            terminalreporter.write_line(f"slow ({report.cost_s:.0f} s); run it with --record-slow: {report.nodeid}")

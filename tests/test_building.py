@@ -93,7 +93,6 @@ def test_a_limit_of_events_leaves_the_run_undecided() -> None:
     assert "200 events were not enough" in result.notes[0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_checks_disturb_nothing(seed: int) -> None:
     work = "workload: {clients: 2, rate: 20/s, keys: 2, mix: {put: 1, get: 1}}\n"

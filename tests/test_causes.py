@@ -22,7 +22,6 @@ def sayer(record: TraceRecord) -> str:
     return str(record.fields[0])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", FILES)
 def test_what_a_node_says_follows_from_what_happened_at_that_node(path: str) -> None:
     found = run(load(path), seed=2, keep_trace=True)

@@ -110,7 +110,6 @@ def test_an_empty_history_shows_nothing(tmp_path: Path, capsys: Out) -> None:
     assert "an empty history, so nothing was decided" in capsys.readouterr().out
 
 
-@pytest.mark.slow
 def test_a_kept_run_is_checked_by_its_folder(tmp_path: Path, capsys: Out) -> None:
     words = ["--set", "duration=8s", "--set", "settle=4s", "--save", str(tmp_path)]
     assert main(["run", "scenarios/raft/calm.yaml", *words]) == 0
@@ -118,7 +117,6 @@ def test_a_kept_run_is_checked_by_its_folder(tmp_path: Path, capsys: Out) -> Non
     assert "run.json is not a history, so it was skipped" in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_a_budget_that_ends_is_unknown(tmp_path: Path, capsys: Out) -> None:
     kinds = ("invoke", "ok")
     lines: list[dict[str, object]] = [

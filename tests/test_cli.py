@@ -59,7 +59,6 @@ def own_model(folder: Path, module: str, line: str) -> str:
     return str(scenario)
 
 
-@pytest.mark.slow
 def test_run_prints_the_verdict_the_checks_and_how_to_see_it_again(capsys: Out) -> None:
     assert main(["run", CALM, "--seed", "7", "--plain", *SHORT]) == 0
     out = capsys.readouterr().out
@@ -84,7 +83,6 @@ def test_run_json_has_the_keys_that_others_rely_on(capsys: Out) -> None:
     assert {"name", "verdict", "detail"} <= set(found["checks"][0])
 
 
-@pytest.mark.slow
 def test_a_kept_run_replays_identically_and_a_changed_one_diverges(tmp_path: Path, capsys: Out) -> None:
     words = ["run", CALM, "--seed", "3", *SHORT[:-1], "--trace", "--save", str(tmp_path)]
     assert main(words) == 0
@@ -127,7 +125,6 @@ def test_a_damaged_record_is_named_with_its_key(key: str, value: object, tmp_pat
         assert key in said
 
 
-@pytest.mark.slow
 def test_a_known_bug_is_expected_to_fail_and_then_the_command_passes(capsys: Out) -> None:
     path = str(ROOT / "scenarios" / "known_bugs" / "forgets-vote.yaml")
     assert main(["run", path, "--plain", "--no-save"]) == 0
@@ -193,7 +190,6 @@ def sim_in(folder: Path, *words: str) -> "subprocess.CompletedProcess[str]":
     return subprocess.run(command, check=False, capture_output=True, text=True, cwd=folder)
 
 
-@pytest.mark.slow
 def test_an_own_model_is_found_from_any_folder_and_by_every_command(tmp_path: Path) -> None:
     project, elsewhere = tmp_path / "project", tmp_path / "elsewhere"
     (project / "scenarios" / "deep").mkdir(parents=True)
@@ -207,7 +203,6 @@ def test_an_own_model_is_found_from_any_folder_and_by_every_command(tmp_path: Pa
         assert ": sim validate " not in sim_in(folder, "list", f"{before}scenarios").stdout
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("words", [["run", CALM, *SHORT], ["list", "--faults"]])
 def test_a_reader_who_leaves_changes_no_exit_status(words: list[str]) -> None:
     read, write = os.pipe()
@@ -218,7 +213,6 @@ def test_a_reader_who_leaves_changes_no_exit_status(words: list[str]) -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
-@pytest.mark.slow
 def test_letters_that_an_output_does_not_know_are_written_as_escapes(tmp_path: Path) -> None:
     environment = {**os.environ, "PYTHONIOENCODING": "ascii"}
     scenario = tmp_path / "strange.yaml"
@@ -229,7 +223,6 @@ def test_letters_that_an_output_does_not_know_are_written_as_escapes(tmp_path: P
     assert "found 'b\\xe4r'" in done.stdout
 
 
-@pytest.mark.slow
 def test_scenarios_that_come_with_the_models_run_from_any_folder(tmp_path: Path) -> None:
     listed = sim_in(tmp_path, "list")
     assert "scenarios/raft/calm.yaml " in listed.stdout
@@ -238,7 +231,6 @@ def test_scenarios_that_come_with_the_models_run_from_any_folder(tmp_path: Path)
     assert sim_in(tmp_path, "list").returncode == 5, "a folder of one's own is the one that is meant"
 
 
-@pytest.mark.slow
 def test_a_package_named_models_in_a_project_hides_none_of_ours(tmp_path: Path) -> None:
     (tmp_path / "models").mkdir()
     (tmp_path / "models" / "__init__.py").write_text("")
@@ -285,7 +277,6 @@ def test_a_model_that_cannot_be_imported_is_told_with_its_line(
     assert f"x.yaml:4:18: systems.main.model: no model named '{module}:MODEL': {said}" in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_what_new_writes_is_checked_with_our_types(tmp_path: Path) -> None:
     assert main(["new", "typed_protocol", "--folder", str(tmp_path)]) == 0
     as_here = ["--config-file", str(ROOT / "pyproject.toml"), "--cache-dir", str(ROOT / ".mypy_cache")]
@@ -303,7 +294,6 @@ def test_a_client_that_new_writes_calls_when_its_scenario_says(tmp_path: Path, c
     assert json.loads(call)["time"] == 3_000_000_000
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("what", ["--models", "--faults", "--checks", "--mutants"])
 def test_list_names_everything_there_is(what: str, capsys: Out) -> None:
     assert main(["list", what]) == 0
@@ -319,7 +309,6 @@ def test_list_says_what_each_check_claims(capsys: Out) -> None:
     assert not [line for line in lines if len(line.split()) < 3], "each says something"
 
 
-@pytest.mark.slow
 def test_doctor_finds_every_way_of_running_the_same(capsys: Out) -> None:
     assert main(["doctor", CALM, "--seeds", "1", "--set", "duration=3s", "--set", "settle=1s"]) == 0
     out = capsys.readouterr().out
@@ -327,7 +316,6 @@ def test_doctor_finds_every_way_of_running_the_same(capsys: Out) -> None:
     assert out.splitlines()[-1].startswith("PASS  ")
 
 
-@pytest.mark.slow
 def test_doctor_names_the_first_record_that_differs(tmp_path: Path, capsys: Out) -> None:
     count = "import builtins; builtins.runs = getattr(builtins, 'runs', 0) + 1"
     line = f"{count}; self.timer(self.ring).reset(10**9 + builtins.runs)"

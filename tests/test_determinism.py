@@ -48,7 +48,6 @@ def test_hash_seeds_and_processes_do_not_matter() -> None:
     assert len({fingerprint(sys.executable, hash_seed) for hash_seed in ("1", "2")}) == 1
 
 
-@pytest.mark.slow
 def test_versions_of_python_do_not_matter() -> None:
     others = pythons()
     if not others:

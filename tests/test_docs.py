@@ -15,8 +15,6 @@ from sim.cli import main
 from sim.scenario.loader import load_text
 from tests import tutorial
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[1]
 PAGE = "".join((ROOT / "docs" / f"{name}.md").read_text() for name in ("exploring", "mutation", "pytest", "hypothesis"))
 CONSOLE = re.findall(r"```console\n\$ sim (.*?)\n(.*?)```", PAGE, flags=re.S)

@@ -49,7 +49,6 @@ def test_what_is_not_written_any_more_is_removed(tmp_path: Path) -> None:
     assert contents(tmp_path) == {"run": b"1"}
 
 
-@pytest.mark.slow
 def test_a_run_that_cannot_be_kept_shows_its_verdict_first(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: Out
 ) -> None:
@@ -64,7 +63,6 @@ def test_a_run_that_cannot_be_kept_shows_its_verdict_first(
     assert contents(tmp_path / "raft-calm" / "1") == before
 
 
-@pytest.mark.slow
 def test_a_history_beside_the_record_of_another_run_is_named(tmp_path: Path, capsys: Out) -> None:
     assert main(["run", CALM, *SHORT, "--save", str(tmp_path), "--seed", "1"]) == 0
     history = tmp_path / "raft-calm" / "1" / "history.jsonl"
@@ -78,7 +76,6 @@ def test_a_history_beside_the_record_of_another_run_is_named(tmp_path: Path, cap
     assert said in capsys.readouterr().out
 
 
-@pytest.mark.slow
 def test_the_trace_of_another_run_is_not_compared_with_a_replay(tmp_path: Path, capsys: Out) -> None:
     assert main(["run", CALM, *SHORT, "--save", str(tmp_path), "--seed", "1", "--trace"]) == 0
     folder = tmp_path / "raft-calm" / "1"

@@ -28,7 +28,6 @@ def test_one_flag_names_the_output(verb):
 
 
 @needs_linux
-@pytest.mark.slow
 def test_the_doctor_tells_what_works_from_what_is_missing(capsys, monkeypatch, tmp_path):
     monkeypatch.setenv("SEEDSTORM_IMAGES", str(tmp_path / "absent"))
     assert main(["doctor", "--json", "--seeds", "1"]) == 0
@@ -39,7 +38,6 @@ def test_the_doctor_tells_what_works_from_what_is_missing(capsys, monkeypatch, t
 
 
 @needs_linux
-@pytest.mark.slow
 def test_the_doctor_says_what_to_do_where_ptrace_is_forbidden(monkeypatch, tmp_path):
     (tmp_path / "launcher").write_text("#!/bin/sh\nexit 101\n")
     (tmp_path / "launcher").chmod(0o755)

@@ -33,7 +33,6 @@ def test_a_drawn_history_can_be_explained(name: str) -> None:
     legal()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["register", "counter", "queue"])
 def test_a_wrong_answer_is_found(name: str) -> None:
     @quickly
@@ -43,7 +42,6 @@ def test_a_wrong_answer_is_found(name: str) -> None:
     assert list(fails(histories(name, wrong=0.5, clients=2, keys=1)))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "holds",
     [

@@ -15,8 +15,6 @@ import pytest
 
 from sim import run
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[1]
 PROJECT = {
     "sim/__init__.py": "WAIT = 1\n",

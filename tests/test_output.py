@@ -11,8 +11,6 @@ from sim.cli import main
 from sim.commands.output import OUTPUTS
 from sim.commands.output_schema import schema, schema_text
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[1]
 CALM = ["scenarios/raft/calm.yaml", "--set", "duration=6s", "--set", "settle=4s"]
 STALE = "scenarios/known_bugs/raft-stale-read.yaml"

@@ -17,7 +17,6 @@ def column(name: str) -> dict[str, float]:
     return {row["figure"]: float(row[name]) for row in rows if row[name]}
 
 
-@pytest.mark.slow
 def test_the_page_and_its_data_are_what_the_command_writes(tmp_path: Path) -> None:
     main([], tmp_path)
     for path in (PAGE, DATA):

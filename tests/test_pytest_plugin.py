@@ -9,8 +9,6 @@ import pytest
 
 from tests.explore.stage import drawing
 
-pytestmark = pytest.mark.slow
-
 OTHERS = {
     "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 0.1.0\ndependencies:\n  - {name: redis, version: 1.0.0}\n",
     "docker-compose.yml": 'version: "3.8"\nname: shop\nservices:\n  web: {image: nginx}\n',

@@ -21,7 +21,6 @@ def blocks(language: str, text: str = README) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", text, flags=re.S)
 
 
-@pytest.mark.slow
 def test_the_planted_bug_looks_as_shown(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     shown = next(block for block in blocks("console") if "forgets-vote" in block)
@@ -63,7 +62,6 @@ def test_links_lead_somewhere(page: Path) -> None:
         assert (page.parent / link).exists(), link
 
 
-@pytest.mark.slow
 def test_the_picture_of_layers_and_the_table_of_models_are_what_the_code_says() -> None:
     page = PAGE.read_text()
     assert renewed(page) == page, "python -m tests.readme writes them again"

@@ -17,7 +17,6 @@ from sim.scenario.options import options_of
 from tests.test_rooms import FACES
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="each version of Python prints signatures in its own way")
 def test_the_committed_reference_is_the_generated_one() -> None:
     code = "import json; from docs.generate import pages; print(json.dumps(pages()))"  # other tests change classes
@@ -53,7 +52,6 @@ def undescribed(section: type[pydantic.BaseModel], path: str) -> Iterator[str]:
             yield from undescribed(option.nested, f"{path}.{option.key}")
 
 
-@pytest.mark.slow
 def test_every_parameter_of_a_model_has_a_description() -> None:
     shipped = [model for model in map(find_model, model_names()) if model.build.__module__.startswith("models.")]
     assert {"raft", "program", "redis"} <= {model.name for model in shipped}

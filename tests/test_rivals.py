@@ -14,7 +14,6 @@ from benchmarks.rivals.interface import Counts, Fault
 SIMULATORS = ("seedstorm", "simpy")
 
 
-@pytest.mark.slow
 def test_two_simulators_do_equal_work() -> None:
     for workload in (workloads.raft, partial(workloads.ping_pong, 20, 100)):
         runs = {name: [simulate(name, workload, seed) for seed in range(6)] for name in SIMULATORS}

@@ -114,7 +114,6 @@ def module_of(file: Path) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
-@pytest.mark.slow
 def test_every_room_imports_only_from_lower_ones() -> None:
     wrong: list[str] = []
     for file in sorted([*ROOT.glob("sim/**/*.py"), *ROOT.glob("reports/**/*.py")]):
@@ -147,7 +146,6 @@ RUN_ON = {
 """Applications, and the engine whose public face they live on: their flows are code that only the engine can run."""
 
 
-@pytest.mark.slow
 def test_models_import_public_names_of_sim_and_nothing_of_each_other() -> None:
     wrong: list[str] = []
     for file in sorted(ROOT.glob("models/*/**/*.py")):
@@ -183,7 +181,6 @@ def test_a_protocol_imports_nothing_that_judges_it(folder: Path) -> None:
     assert [(module_of(file), name) for file in files for name in imports_of(file) if judges.match(name)] == []
 
 
-@pytest.mark.slow
 def test_no_files_of_a_model_load_each_other_in_a_circle() -> None:
     """A component may still name the type of its server, under TYPE_CHECKING."""
     files = ROOT.glob("models/**/*.py")
@@ -223,12 +220,10 @@ def test_importing_sim_loads_next_to_nothing() -> None:
     assert not loaded_after("import sim") & {"simpy", "pydantic", "msgspec", "numpy", "networkx", "rich", "yaml"}
 
 
-@pytest.mark.slow
 def test_importing_frames_and_figures_loads_neither_pandas_nor_matplotlib() -> None:
     assert not loaded_after("from reports import figures, frames") & {"pandas", "matplotlib"}
 
 
-@pytest.mark.slow
 def test_a_run_loads_nothing_heavy_and_nothing_of_real_programs() -> None:
     words = ["run", "scenarios/raft/calm.yaml", "--set", "duration=3s", "--set", "settle=1s", "--no-save"]
     code = f"from sim.cli import main; main({words!r})\nassert 'sim.programs' not in __import__('sys').modules"

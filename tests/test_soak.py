@@ -9,8 +9,6 @@ from benchmarks.exploration import soak
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.sweep import Sweep, sweep
 
-pytestmark = pytest.mark.slow
-
 CALM = "scenarios/raft/calm.yaml"
 BROKEN = Path("scenarios/raft/mutants/leader-votes.yaml")
 

@@ -13,7 +13,6 @@ LEDGER = "second-ledger"
 """Found at once, by a run of a tenth of a second."""
 
 
-@pytest.mark.slow
 def test_a_bug_is_found_once_and_not_run_again(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -27,7 +26,6 @@ def test_a_bug_is_found_once_and_not_run_again(
     assert capsys.readouterr().out == first
 
 
-@pytest.mark.slow
 def test_a_line_that_was_torn_and_a_row_of_other_code_count_for_nothing(tmp_path: Path) -> None:
     file = tmp_path / "rows.jsonl"
     stack_mutants.main([LEDGER, "--recipe", "1", "--file", str(file)])

@@ -29,7 +29,6 @@ CALM = load(ROOT / "scenarios/raft/calm.yaml", ("duration=3s", "settle=1s", "sys
 NAMES = ("n1", "n2", "n3")
 
 
-@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(fault_schedules(CALM))
 def test_a_drawn_schedule_is_a_scenario_and_its_text_loads_to_the_same(drawn: Schedule) -> None:
@@ -40,7 +39,6 @@ def test_a_drawn_schedule_is_a_scenario_and_its_text_loads_to_the_same(drawn: Sc
     assert all((fault.when.at or 0) < 2 * SECOND for fault in drawn.loaded.scenario.faults)
 
 
-@pytest.mark.slow
 @settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(fault_schedules(CALM, max_faults=4), st.integers(0, 1000))
 def test_the_plan_of_a_drawn_schedule_runs_to_the_same_fingerprint(drawn: Schedule, seed: int) -> None:
@@ -50,7 +48,6 @@ def test_the_plan_of_a_drawn_schedule_runs_to_the_same_fingerprint(drawn: Schedu
     assert first.failed == ()
 
 
-@pytest.mark.slow
 def test_a_planted_bug_is_found_and_shrinks_to_one_fault() -> None:
     planted = load(CALM.path, (*CALM.overrides, "systems.kv.mutant=forgets-term", "workload.0.rate=5/s"))
     last: list[Schedule] = []
@@ -94,7 +91,6 @@ def test_networks_and_workloads_are_what_a_scenario_takes(
     assert len(values) == len(set(values))
 
 
-@pytest.mark.slow
 @given(durations(5 * MS, SECOND), seeds(), selectors(NAMES))
 def test_durations_seeds_and_selectors_keep_to_their_bounds(text: str, seed: int, who: object) -> None:
     assert 5 * MS <= DURATION.parse(text) <= SECOND

@@ -25,7 +25,6 @@ SWEEP = ("sweep", "relay.yaml", "--executor", "serial", "--quiet", "--seeds")
 NO_TARGET = "{at: 50ms, for: 10ms, crash: {nodes: leader}}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_explain_tells_of_the_run_that_failed(seed: int) -> None:
     run = sim.run("relay.yaml", seed)
@@ -62,7 +61,6 @@ def test_a_sweep_gives_the_reason_for_unknown_runs(capsys: pytest.CaptureFixture
     assert (reason["detail"].partition(" (")[0], reason["seeds"]) == ("no fault fired", [1, 2])
 
 
-@pytest.mark.slow
 def test_a_sweep_lists_every_failing_seed(capsys: pytest.CaptureFixture[str]) -> None:
     failing = [seed for seed in range(1, 17) if sim.run("relay.yaml", seed).failed]
     assert len(failing) > 10
@@ -90,7 +88,6 @@ def test_a_sweep_prints_pass_only_if_it_exits_so(
     assert (last.split()[0], last[-len(end) :]) == (begin, end)
 
 
-@pytest.mark.slow
 def test_a_page_counts_only_the_checks_that_held() -> None:
     loaded = sim.load(ROOT / "scenarios/raft/calm.yaml").with_(duration="1s", settle="0s", checks=["linearizable"])
     statuses = [check.status for check in sim.run(loaded, 1).checks]
@@ -121,7 +118,6 @@ def test_junit_shows_every_way_in_which_a_run_goes_wrong(
     assert (element.tag, message in element.attrib["message"]) == (tag, True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "advice", "before", "after"),
     [

@@ -11,7 +11,6 @@ from tests.tutorial import BLOCK, in_a_shell
 DOCS = Path(__file__).parents[1] / "docs"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("page", ["histories.md", pytest.param("crash-testing.md", marks=needs_linux)])
 def test_a_reader_finds_the_bug_and_mends_it(page, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -7,7 +7,6 @@ import pytest
 from tests.checks.by_definition.all import DEFINED
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", DEFINED)
 def test_the_check_says_what_its_definition_says(name: str) -> None:
     counts: Counter[str] = Counter()

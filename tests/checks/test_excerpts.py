@@ -16,7 +16,6 @@ from tests.checks.histories import brute_force, op
 from tests.checks.worlds import WORLDS, simulated_history
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["kv", "bank"])
 def test_every_excerpt_of_a_legal_history_is_legal(name: str) -> None:
     checked = 0
@@ -39,7 +38,6 @@ def with_late_read(history: History, verb: str, result: object) -> tuple[History
     return History(ops), late
 
 
-@pytest.mark.slow
 def test_a_register_that_loses_its_value_late_fails_on_a_small_budget() -> None:
     history, late = with_late_read(register_history(20_000, 10, swaps=0.3, unknown=0.002, values=5), "get", None)
     verdict = judge(history, SPECS["cas-register"], Budget(5_000), hint=True)
@@ -48,7 +46,6 @@ def test_a_register_that_loses_its_value_late_fails_on_a_small_budget() -> None:
     assert not verdict.notes
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("knows_balances", [False, True])
 def test_a_stale_read_late_in_a_bank_fails_on_a_small_budget(*, knows_balances: bool) -> None:
     legal, spec = bank_history(10_000, 4, balance=1_000)

@@ -37,7 +37,6 @@ def growth(workload: Workload) -> float:
     return executed_lines(workload, FACTOR * SIZE) / executed_lines(workload, SIZE)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", WORKLOADS)
 def test_work_grows_like_the_input(name: str) -> None:
     assert 1 < growth(WORKLOADS[name]) < (2 * FACTOR if name in SEARCHED else GROWTH_MAX)

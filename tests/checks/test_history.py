@@ -21,7 +21,6 @@ VALUES = st.recursive(
 )
 
 
-@pytest.mark.slow
 @given(st.lists(VALUES, max_size=30))
 def test_values_are_numbered_by_type_and_value_in_order_of_appearance(values: list[object]) -> None:
     table = InternTable()

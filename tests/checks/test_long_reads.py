@@ -43,7 +43,6 @@ def sequential_history(seed: int) -> tuple[History, bool]:
     return history_of([op(i, *step, 2 * i, 2 * i + 1) for i, step in enumerate(steps)]), is_legal
 
 
-@pytest.mark.slow
 def test_the_checker_and_the_replay_see_every_distortion_of_a_long_read() -> None:
     verdicts = []
     for seed in range(300):

@@ -30,7 +30,6 @@ def test_half_of_a_transaction_is_never_seen() -> None:
     assert decided("[:write :x 1] [:write :y 1]", "[:write :x 2] [:write :y 2]", "[:read :x 2] [:read :y 1]") == "fail"
 
 
-@pytest.mark.slow
 def test_ignoring_unread_writes_of_unknown_outcome_changes_no_verdict() -> None:
     spec, ignored, passed = SPECS["multi-register"], 0, 0
     for seed in range(300):

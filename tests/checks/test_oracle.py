@@ -51,7 +51,6 @@ def prove(part: Subhistory, spec: Spec, found: PartResult) -> str:
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(size(1, soak=CHUNKS)))
 @pytest.mark.parametrize("name", WORLDS)
 def test_every_member_agrees_with_brute_force_and_proves_what_it_says(name: str, chunk: int) -> None:
@@ -114,7 +113,6 @@ def test_zones_apply_to_almost_every_history_of_unique_values(name: str) -> None
     assert missed / len(parts) <= 0.05
 
 
-@pytest.mark.slow
 def test_verdict_work_and_text_do_not_depend_on_the_hash_seed() -> None:
     code = (
         "from tests.checks.worlds import WORLDS, random_history\n"

@@ -33,7 +33,6 @@ def hard(size: int = 400) -> History:
     return register_history(size, 20, values=20, seed=5)
 
 
-@pytest.mark.slow
 def test_a_budget_of_configurations_ends_in_unknown_and_says_how_far_it_got() -> None:
     decision = decide(hard(2_000), KV, Budget(5_000), "search")
     assert (decision.status, decision.exceeded_limit, decision.work) == ("unknown", "", 5_000)
@@ -52,7 +51,6 @@ def test_the_search_stops_when_its_time_is_up_and_the_verdict_says_so(monkeypatc
     assert 2_000 < verdict.work < 5_000
 
 
-@pytest.mark.slow
 def test_memory_is_a_limit_too() -> None:
     # A process of its own: one that has freed much memory before need not grow for this search at all.
     search = (
@@ -105,7 +103,6 @@ def test_numpy_and_plain_zones_agree(seed: int) -> None:
     assert at_once.status == ("fail" if "fail" in apart else "pass")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(size(1, soak=4)))
 def test_numpy_decides_small_and_crowded_histories_as_a_search_does(
     chunk: int, monkeypatch: pytest.MonkeyPatch
@@ -179,7 +176,6 @@ def rows_of(history: History) -> list[tuple[OperationRow, bool]]:
     return [(row, returned) for _, row, returned in sorted(events, key=lambda event: (event[0], event[2]))]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["kv", "counter", "queue", "lock", "append-log"])
 def test_following_a_run_gives_the_verdict_that_the_whole_history_gives(name: str) -> None:
     found = {"pass": 0, "fail": 0}
@@ -198,7 +194,6 @@ def test_following_a_run_gives_the_verdict_that_the_whole_history_gives(name: st
     assert min(found.values()) >= 5
 
 
-@pytest.mark.slow
 def test_a_run_stops_at_its_first_violation_with_the_verdict_of_the_whole_run() -> None:
     path = ROOT / "scenarios" / "known_bugs" / "local-read.yaml"
     whole, stopped = run(load(path)), run(load(path, ("stop=violation",)))
@@ -210,7 +205,6 @@ def test_a_run_stops_at_its_first_violation_with_the_verdict_of_the_whole_run() 
     assert run(load(path, ("stop=violation",))).fingerprint == stopped.fingerprint
 
 
-@pytest.mark.slow
 def test_following_changes_nothing_of_a_run_without_violation() -> None:
     path = ROOT / "scenarios" / "raft" / "calm.yaml"
     short = ("duration=8s", "settle=4s")

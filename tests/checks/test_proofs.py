@@ -104,7 +104,6 @@ def test_a_certificate_with_its_pairs_exchanged_is_refused() -> None:
         assert Register().find_certificate_flaw(dict(enumerate(ops)), wrong) != ""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", WORLDS)
 def test_a_minimal_counterexample_is_wrong_and_every_way_to_decide_says_so(name: str) -> None:
     seen = 0
@@ -123,7 +122,6 @@ def test_a_minimal_counterexample_is_wrong_and_every_way_to_decide_says_so(name:
     assert seen >= 20
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", WORLDS)
 def test_no_allowed_deletion_makes_a_legal_history_illegal(name: str) -> None:
     tried = 0
@@ -172,7 +170,6 @@ def test_an_innocent_failed_swap_is_never_accused() -> None:
     assert [one.op for one in minimise(part, Register()).part.ops] == [3]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["kv", "kv-append"])
 def test_a_large_violation_shrinks_to_a_few_operations(name: str) -> None:
     sizes = []

@@ -37,7 +37,6 @@ def test_every_way_to_decide_gives_the_published_verdict(algorithm: Algorithm) -
         assert decision.status == ("pass" if legal else "fail"), path.name
 
 
-@pytest.mark.slow
 def test_minimal_counterexamples_of_real_failures_are_small_and_still_wrong() -> None:
     sizes = []
     for path, (spec, legal) in published().items():

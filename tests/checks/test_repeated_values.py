@@ -14,7 +14,6 @@ from tests.checks.worlds import simulated_history
 REGISTER = SPECS["cas-register"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("clients", "values", "unknown"), [(10, 5, 0.001), (5, 5, 0.2), (20, 5, 0.01), (10, 50, 0.05), (1, 5, 0.1)]
 )
@@ -23,7 +22,6 @@ def test_many_clients_on_one_register_need_no_general_search(clients: int, value
     assert (decision.status, decision.algorithm, decision.work) == ("pass", "one pass", 0)
 
 
-@pytest.mark.slow
 def test_an_order_is_found_if_and_only_if_a_short_history_has_one() -> None:
     legal = []
     for seed in range(1_000):

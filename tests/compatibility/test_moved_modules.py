@@ -15,8 +15,6 @@ from reports.recording import recording_of
 from sim.cli import main
 from sim.explore.mutation.model_source import model_source_of
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 
 

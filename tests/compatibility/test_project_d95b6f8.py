@@ -5,13 +5,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 HERE = Path(__file__).parent
 PRINTED_BY_THE_RELEASE = "6f53290627ebfe6526d0dbe0d454181f aa2e4354970aa30bb00fb973e8366b7c 642.625ms\n"
 
 
-@pytest.mark.slow
 def test_the_project_passes_its_own_tests_with_the_same_fingerprints() -> None:
     done = subprocess.run(
         [sys.executable, "-B", "-W", "error", "check_tickets.py"],

@@ -96,7 +96,6 @@ def test_without_a_trace_one_line_says_why_messages_are_missing(
         frames.messages(sim.open_run(folder))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("release", "is_repeated"), [("09f6f52", False), ("d95b6f8", True)])
 def test_a_run_without_a_trace_gets_its_messages_if_the_seed_still_gives_it(
     release: str, is_repeated: bool, tmp_path: Path

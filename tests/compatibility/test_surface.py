@@ -90,7 +90,6 @@ def broken_entries(owner: str, entries: set[str], release: str) -> Iterator[str]
             yield entry
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("release", RELEASES)
 def test_released_python_names_work(release: str) -> None:
     surface = {owner: entries for owner, entries in read(release).items() if "/" not in owner}
@@ -98,7 +97,6 @@ def test_released_python_names_work(release: str) -> None:
     assert not broken, "\n".join(sorted(broken))
 
 
-@pytest.mark.slow
 def test_released_options_keys_and_names_in_scenarios_work() -> None:
     current, broken = vocabulary(), []
     for release in RELEASES:

@@ -30,7 +30,6 @@ def low(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return str(drawing(tmp_path, f"low_{tmp_path.name.replace('-', '_')}", limit=97))
 
 
-@pytest.mark.slow
 def test_a_sweep_without_failures_says_how_sure_that_is(capsys: Out, tmp_path: Path) -> None:
     assert main(["sweep", CALM, "--seeds", "3", "--save", str(tmp_path), "--plain", *SHORT]) == 0
     out = capsys.readouterr().out
@@ -93,7 +92,6 @@ def test_a_scenario_that_expects_a_violation_is_met_by_one_seed_that_shows_it(lo
     assert main(["sweep", low, "--seeds", "1..1", "--executor", "serial", "--no-save", "--plain"]) == 1
 
 
-@pytest.mark.slow
 def test_points_are_crossed_with_seeds(capsys: Out) -> None:
     words = ["--vary", "network.loss=0%,5%", "--vary", "network.latency=1ms,2ms", "--no-save", "--json", *SHORT]
     assert main(["sweep", CALM, "--seeds", "2", *words]) == 0
@@ -102,7 +100,6 @@ def test_points_are_crossed_with_seeds(capsys: Out) -> None:
     assert found["points"][1] == ["network.loss=0%", "network.latency=2ms"]
 
 
-@pytest.mark.slow
 def test_time_ends_a_sweep_that_nothing_else_ends(capsys: Out) -> None:
     assert main(["sweep", CALM, "--for", "1s", "--no-save", "--json", *SHORT]) == 0
     found = json.loads(capsys.readouterr().out)
@@ -139,7 +136,6 @@ def test_a_results_file_that_is_none_is_refused(tmp_path: Path, capsys: Out) -> 
     assert "file is not a database; move it away, or choose another folder with --save" in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_an_interrupt_keeps_and_sums_up_what_is_done(tmp_path: Path) -> None:
     words = ["sweep", CALM, "--seeds", "100000", "--jobs", "1", "--save", str(tmp_path), *SHORT[:4], "--plain"]
     process = subprocess.Popen(

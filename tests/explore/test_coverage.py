@@ -24,7 +24,6 @@ some_runs = st.lists(
 )
 
 
-@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(some_runs)
 def test_the_curve_is_the_mean_over_all_orders(runs: list[tuple[int, ...]]) -> None:
@@ -35,7 +34,6 @@ def test_the_curve_is_the_mean_over_all_orders(runs: list[tuple[int, ...]]) -> N
     assert found.curve[-1] == (len(runs), found.features)
 
 
-@pytest.mark.slow
 @given(some_runs)
 def test_estimates_keep_to_their_bounds(runs: list[tuple[int, ...]]) -> None:
     found = estimate_coverage(runs)
@@ -52,7 +50,6 @@ def test_nothing_new_is_expected_where_every_run_shows_the_same() -> None:
     assert found.flat
 
 
-@pytest.mark.slow
 def test_a_fault_and_a_violation_show_in_the_features() -> None:
     calm = set(coverage_features_of(run(CALM, 1, keep_trace=True)))
     crashed = load(
@@ -68,7 +65,6 @@ def test_coverage_needs_the_trace() -> None:
         coverage_features_of(run(CALM, 1))
 
 
-@pytest.mark.slow
 def test_a_sweep_with_coverage_keeps_features_and_runs_again_what_lacks_them(tmp_path: Path) -> None:
     file = tmp_path / "rows.sqlite"
     plain = sweep(SweepSpec(CALM, range(1, 4)), results=file)

@@ -18,8 +18,6 @@ from sim.scenario.loader import load
 from sim.world import trace as codes
 from sim.world.trace import decode_records
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 MUTANTS = ROOT / "scenarios/stack/mutants"
 

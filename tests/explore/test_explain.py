@@ -75,7 +75,6 @@ def test_a_fault_without_which_the_run_passes_by_luck_is_not_needed() -> None:
     assert names(found.irrelevant) == ["b"]
 
 
-@pytest.mark.slow
 def test_what_is_needed_of_a_real_run_is_found_among_twenty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
     found = explain(load(two_of_twenty(tmp_path, "explained_model")), 5, seeds=6)
@@ -92,7 +91,6 @@ def bug(name: str) -> LoadedScenario:
     return load(BUGS / f"{name}.yaml", ("duration=1s", "settle=0s") if name == "forgets-vote" else ())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["forgets-vote", "raft-stale-read", "raft-two-halves"])
 def test_a_causal_trace_is_short_in_order_and_ends_with_what_the_check_saw(name: str) -> None:
     loaded = bug(name)
@@ -107,7 +105,6 @@ def test_a_causal_trace_is_short_in_order_and_ends_with_what_the_check_saw(name:
     assert found.comparison.divergence is not None
 
 
-@pytest.mark.slow
 def test_the_causal_trace_of_a_forgotten_vote_has_both_votes_and_the_crash_between() -> None:
     loaded = bug("forgets-vote")
     words = [one.describe() for one in explain(loaded, loaded.scenario.seed, check="election-safety").causal_trace]
@@ -132,7 +129,6 @@ def test_a_run_that_passes_is_not_explained() -> None:
         explain(load(ROOT / "scenarios/raft/calm.yaml", ("duration=5s", "settle=4s")), 1)
 
 
-@pytest.mark.slow
 def test_the_command_tells_the_causal_trace_and_ends_with_the_sentence(capsys: pytest.CaptureFixture[str]) -> None:
     path = str(BUGS / "raft-stale-read.yaml")
     assert main(["explain", path, "--executor", "serial", "--plain"]) == 0
@@ -150,7 +146,6 @@ def test_a_payload_with_line_breaks_stays_on_one_line() -> None:
     assert format_payload(["HttpText", "GET /\r\nHost: n1"]) == r"HttpText(GET /\r\nHost: n1)"
 
 
-@pytest.mark.slow
 def test_a_budget_of_one_run_still_gives_the_causal_trace(capsys: pytest.CaptureFixture[str]) -> None:
     main(["explain", str(BUGS / "raft-stale-read.yaml"), "--runs", "1", "--executor", "serial", "--plain"])
     assert "c2 calls get" in capsys.readouterr().out

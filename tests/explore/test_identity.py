@@ -55,7 +55,6 @@ def test_code_that_is_imported_in_any_way_counts(written: Files, imports: str) -
     assert code_hash(("idt_model",)) != before
 
 
-@pytest.mark.slow
 def test_what_is_not_imported_does_not_count_and_installed_packages_count_by_version(written: Files) -> None:
     written(idt_alone="import json, yaml, hypothesis, sim\n", idt_unused="")
     assert imported_by(["idt_alone"]).files.keys() == {"idt_alone"}
@@ -64,7 +63,6 @@ def test_what_is_not_imported_does_not_count_and_installed_packages_count_by_ver
     assert names.count("PyYAML") == 1
 
 
-@pytest.mark.slow
 def test_another_process_finds_the_same_identity(tmp_path: Path, written: Files) -> None:
     written(idt_first="import idt_second", idt_second="from sim import Actor")
     program = "from sim.execution.identity import current_code_version as version; print(version(('idt_first',)).key)"

@@ -22,8 +22,6 @@ from sim.scenario.loader import LoadedScenario, load
 from tests.explore.test_results import kept_in
 from tests.explore.test_sweep import ROOT, cluster, rows_of
 
-pytestmark = pytest.mark.slow
-
 CALM = str(ROOT / "scenarios/raft/calm.yaml")
 SHORT = ("duration=500ms", "settle=0s")
 

@@ -48,7 +48,6 @@ def test_what_may_not_is_left_in_peace(tmp_path: Path, code: str) -> None:
     assert findings(tmp_path, code) == []
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", model_names())
 def test_our_own_models_hold_none_of_it_but_planted_bugs(name: str) -> None:
     package = ".".join(find_model(name).build.__module__.split(".")[:2])

@@ -34,7 +34,6 @@ def raft(name: str) -> tuple[str, Mutant, MutantScenario]:
     return "raft", mutant, load_mutant_scenario(str(ROOT / mutant.scenario), "raft")
 
 
-@pytest.mark.slow
 def test_a_matrix_says_who_found_a_mutant_how_soon_and_in_how_small_a_plan() -> None:
     found = measure_kill_matrix(
         [raft("leader-votes")],
@@ -64,7 +63,6 @@ def test_a_matrix_says_who_found_a_mutant_how_soon_and_in_how_small_a_plan() -> 
     assert reference.alarms == ()
 
 
-@pytest.mark.slow
 def test_what_nothing_finds_is_listed_first_and_is_not_hidden(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
     name, mutant, place = raft("vow-unsynced")
@@ -99,7 +97,6 @@ def test_a_reference_that_fails_is_a_false_alarm(tmp_path: Path, monkeypatch: py
     assert {row.check for row in reference.alarms} == {"low"}
 
 
-@pytest.mark.slow
 def test_a_matrix_does_not_depend_on_who_computes() -> None:
     plan = MatrixBudget(repeat=2, max_seeds=6, min_reference_runs=1)
     one, other = (
@@ -130,7 +127,6 @@ def test_a_block_ends_at_its_first_find_and_takes_back_what_was_not_run() -> Non
     assert third.seeds == (3, 4, 5, 6)
 
 
-@pytest.mark.slow
 def test_the_swarm_and_named_scenarios_are_grounds_too(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     mutant = find_model("raft").mutants["local-read"]
@@ -152,7 +148,6 @@ def test_the_reference_of_a_mutants_own_scenario_has_no_mutant(monkeypatch: pyte
     assert place.with_mutant(None).scenario.expect == "pass"
 
 
-@pytest.mark.slow
 def test_the_command_prints_the_matrix_and_fails_if_one_survives(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -168,7 +163,6 @@ def test_the_command_prints_the_matrix_and_fails_if_one_survives(
     assert found["mutants"][0]["waits"] == [{"runs": 1, "found": False}]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "message"),
     [
@@ -199,7 +193,6 @@ def test_families_are_switched_off_one_at_a_time(monkeypatch: pytest.MonkeyPatch
     assert without_family(only, "crash").loaded.scenario.faults == ()
 
 
-@pytest.mark.slow
 def test_a_matrix_says_which_faults_a_mutant_needs(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -110,7 +110,6 @@ class Known(CandidateTester):
         return next((case for case in candidates if self.would_fail(case)), None)  # type: ignore[attr-defined]
 
 
-@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(network_effects, network_effects)
 def test_exactly_what_is_needed_of_a_network_is_found_and_left(needed: set[str], more: set[str]) -> None:
@@ -121,7 +120,6 @@ def test_exactly_what_is_needed_of_a_network_is_found_and_left(needed: set[str],
     assert {key for key, one in left.items() if (key, one) != ("latency", "1ms")} == needed
 
 
-@pytest.mark.slow
 def test_a_failure_by_loss_needs_a_network_that_loses_and_shrinks_to_the_one_message(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -66,7 +66,6 @@ def test_the_order_that_nodes_saw_says_nothing_of_times(racing: Path) -> None:
     )  # only one delay lets a message pass another
 
 
-@pytest.mark.slow
 def test_priorities_find_a_bug_of_their_depth_as_often_as_they_promise(racing: Path) -> None:
     found = search(load(racing), "priorities:2", 96)
     hits = sum(_fails(case) for case in _proposals(PriorityStrategy(case_of(load(racing), 1), 1, 2), 96))
@@ -132,7 +131,6 @@ def test_a_strategy_that_there_is_not_is_refused_in_one_line(
     assert message in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_a_strategy_that_cannot_search_a_ground_is_said_and_not_compared() -> None:
     model, mutant, planted = raft("leader-votes")
     still = load(planted.loaded.path, ("network.latency=1ms",))

@@ -40,7 +40,6 @@ def is_daemon(_: None) -> bool:
     return multiprocessing.current_process().daemon
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="a pipe carries whole messages here")
 def test_a_worker_that_dies_in_the_middle_of_its_answer_fails_only_that_call(pool: WorkerPool) -> None:
     fatal, queued = pool.submit(die_in_the_answer, 100_000), pool.submit(abs, -1)
@@ -49,7 +48,6 @@ def test_a_worker_that_dies_in_the_middle_of_its_answer_fails_only_that_call(poo
     assert queued.result(PATIENCE_S) == 1
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="a pipe reports its end with an error here")
 def test_the_death_of_an_idle_worker_fails_no_call(pool: WorkerPool) -> None:
     pid = pool.submit(process_id, None).result(PATIENCE_S)

@@ -23,8 +23,6 @@ from sim.explore.traces.divergence import (
 from sim.scenario.loader import load
 from sim.world.trace import CHUNK, Trace, decode_records
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 CALM = ROOT / "scenarios" / "raft" / "calm.yaml"
 SHORT = ("duration=5s", "settle=4s")

@@ -14,8 +14,6 @@ from sim.explore.sweeps.sweep import sweep
 from sim.scenario.loader import load
 from tests.explore.test_sweep import CALM, SHORT, raft, rows_of
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 
 

@@ -25,8 +25,6 @@ from sim.strategies import faults
 from sim.world.streams import Stream
 from sim.world.units import SECOND
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 SWARM = load(ROOT / "scenarios/raft/swarm.yaml", ("duration=4s", "settle=1s", "workload.0.rate=10/s"))
 PLANTED = load(SWARM.path, (*SWARM.overrides, "systems.kv.mutant=forgets-committed"))

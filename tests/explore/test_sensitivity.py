@@ -56,7 +56,6 @@ def test_a_range_is_read_in_its_unit(text: str, low: int, high: int, shown: str)
     assert (found.low, found.high, found.format(found.high)) == (low, high, shown)
 
 
-@pytest.mark.slow
 def test_cells_show_where_runs_fail(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
     loaded = load(race(tmp_path, "sensed_race", "{uniform: [1ms, 2ms]}"))

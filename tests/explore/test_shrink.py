@@ -22,8 +22,6 @@ from sim.scenario.yaml_text import parse
 from sim.scenario.yaml_writer import one_line_yaml, write_scenario
 from tests.explore.stage import drawing, two_of_twenty
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[2]
 QUICK = {"vow-unsynced": 1, "leader-votes": 2, "silent-old-term": 1}
 """Mutants of Raft whose recipe fails and shrinks within a second or two, and a seed of it."""

@@ -22,7 +22,6 @@ from sim.explore.statistics import (
 waits = st.lists(st.builds(DetectionTime, st.integers(1, 30), st.booleans()), min_size=1, max_size=25)
 
 
-@pytest.mark.slow
 @given(st.integers(1, 5000).flatmap(lambda n: st.tuples(st.integers(0, n), st.just(n))))
 def test_a_wilson_interval_holds_the_share_and_is_its_own_mirror(case: tuple[int, int]) -> None:
     hits, runs = case

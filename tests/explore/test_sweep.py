@@ -69,7 +69,6 @@ def expected() -> list[RunSummary]:
     return rows_of(sweep(SweepSpec(raft(), range(1, 7), ((), ("network.loss=9%",)))))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("executor", ["process:2", "tests.explore.test_sweep:threads", *(["dask"] if SOAK else [])])
 @pytest.mark.filterwarnings("ignore")  # distributed warns about its own sockets
 def test_rows_are_the_same_whoever_computes(executor: str, expected: list[RunSummary]) -> None:
@@ -111,7 +110,6 @@ def fake_perform(fails: frozenset[int]) -> Callable[[WorkerTask], TaskResult]:
     return perform
 
 
-@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.sets(st.integers(1, 40)), st.sets(st.integers(1, 40), max_size=3), st.integers(1, 5), st.randoms())
 def test_every_seed_gets_one_row_whatever_breaks_and_only_the_guilty_are_blamed(
@@ -144,7 +142,6 @@ def test_until_failure_ends_at_the_smallest_failing_seed(tmp_path: Path, monkeyp
         assert [row.failed for row in found.rows].count(True) == 1
 
 
-@pytest.mark.slow
 def test_a_seed_that_ends_its_process_is_named_and_the_others_are_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -174,7 +171,6 @@ def test_a_model_that_raises_is_a_row_with_the_place(tmp_path: Path, monkeypatch
     ]
 
 
-@pytest.mark.slow
 def test_a_run_that_never_ends_is_unknown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
     act = "[None for _ in iter(int, 1)] if number > 60 else None"
@@ -223,7 +219,6 @@ def test_an_executor_that_is_none_is_refused_in_one_line(spec: str, message: str
     assert "\n" not in str(refused.value)
 
 
-@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_does_not_answer_is_refused_in_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("distributed", reason="Dask is not installed: pip install 'seedstorm[dask]'")
@@ -236,7 +231,6 @@ def test_a_cluster_that_does_not_answer_is_refused_in_one_line(monkeypatch: pyte
     assert "\n" not in str(refused.value)
 
 
-@pytest.mark.slow
 def test_landmarks_are_reached_by_the_sweep_and_not_by_each_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

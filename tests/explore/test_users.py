@@ -18,7 +18,6 @@ SEEDS = {"two_phase": 1, "fenced_lock": 31, "queue": 1, "cache": 16, "counter": 
 """Protocol -> a seed under which it fails."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", SEEDS)
 def test_a_bug_of_a_users_protocol_shrinks_to_a_few_faults_and_operations(name: str) -> None:
     found = shrink(load(USERS / f"user_{name}.yaml"), SEEDS[name])
@@ -28,7 +27,6 @@ def test_a_bug_of_a_users_protocol_shrinks_to_a_few_faults_and_operations(name: 
     assert found.size_after.operations <= 12
 
 
-@pytest.mark.slow
 def test_a_causal_trace_goes_through_awaited_calls_from_the_clients_operation_to_both_ends() -> None:
     loaded = load(USERS / "user_two_phase.yaml")
     result = run(loaded, SEEDS["two_phase"], keep_trace=True)

@@ -37,7 +37,6 @@ def test_a_watchdog_that_was_stopped_in_time_never_strikes() -> None:
     assert spin(0.1) > 0
 
 
-@pytest.mark.slow
 def test_belts_that_end_while_they_are_taken_off_leave_the_watch_in_order() -> None:
     struck = 0
     for turn in range(300):
@@ -51,7 +50,6 @@ def test_belts_that_end_while_they_are_taken_off_leave_the_watch_in_order() -> N
     assert struck
 
 
-@pytest.mark.slow
 def test_each_thread_has_a_watchdog_of_its_own() -> None:
     ended: dict[str, str] = {}
 

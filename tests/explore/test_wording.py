@@ -15,8 +15,6 @@ from sim.pytest_plugin import SimRuns
 from sim.scenario.loader import load_text
 from tests.explore.forgetful import scenario
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.parametrize("model", ["MODEL", "LAYERED"])
 def test_rewording_changes_neither_explain_nor_shrink_nor_sweep(model: str, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,8 +17,6 @@ from sim.scenario.loader import load_text
 from tests.explore.test_killed import quick
 from tests.explore.test_results import kept_in
 
-pytestmark = pytest.mark.slow
-
 PROGRAM = """
 import os, time, sim
 

@@ -45,7 +45,6 @@ def aimed(at: int, within: int, delay: int, entry: str = "crash: {nodes: random:
     return replace(planned(name, entry, at, lasting=20 * MS), aim=aim)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("at", [100 * MS, 200 * MS, 300 * MS])
 def test_an_aimed_fault_strikes_who_emitted_an_event_and_so_does_the_one_behind_it(at: int) -> None:
     world = make_world()

@@ -103,7 +103,6 @@ def test_it_writes_itself_out_as_what_it_was_read_from(verb: str) -> None:
     assert type(fault).model_validate(written) == fault
 
 
-@pytest.mark.slow
 @settings(max_examples=size(20, soak=60), deadline=None)
 @given(st.sampled_from(DRAWN), st.integers(0, 10**6), st.booleans())
 def test_whatever_a_nemesis_draws_heals_back_and_writes_out(verb: str, seed: int, wide: bool) -> None:
@@ -121,7 +120,6 @@ def test_whatever_a_nemesis_draws_heals_back_and_writes_out(verb: str, seed: int
     assert fault_state(world) == before
 
 
-@pytest.mark.slow
 @settings(max_examples=size(12, soak=40), deadline=None)
 @given(storms, st.randoms())
 def test_faults_that_overlap_heal_in_any_order(kinds: list[tuple[str, int]], chance: Any) -> None:

@@ -39,14 +39,12 @@ def test_systems_are_counted_apart() -> None:
     assert atlas.may_damage("b/n2")
 
 
-@pytest.mark.slow
 def test_plan_that_goes_beyond_says_so() -> None:
     loaded = load(ROOT / "scenarios/raft/lying-fsync.yaml", ("duration=15s",))
     said = run(loaded).notes
     assert any("the disks of n1, n2, n3 lost or damaged data: more than a minority of 5" in note for note in said)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_nemesis_that_damages_stays_within_bounds(seed: int) -> None:
     sets = ("nemesis.swarm=false", "nemesis.every=200ms", "duration=12s", "settle=5s")

@@ -62,7 +62,6 @@ def fired_of(*faults: PlannedFault) -> list[Fired]:
     return storm_of(*faults)[0].fired
 
 
-@pytest.mark.slow
 def test_it_ends_when_the_event_comes_from_the_node_that_is_named() -> None:
     def end(until: str) -> int | None:
         return fired_of(planned("f1", f"hold: {{{N1_TO_N2}, until: {until}}}", at=102 * MS))[0].heal_ns
@@ -73,7 +72,6 @@ def test_it_ends_when_the_event_comes_from_the_node_that_is_named() -> None:
     assert end("Written") == min(one for one in ends if one is not None)
 
 
-@pytest.mark.slow
 def test_a_fault_fires_after_an_event_of_the_node_that_is_named() -> None:
     awaited = parse_awaited({"event": "Told", "node": "c1"})
     storm, _ = storm_of(planned("f1", "pause: {nodes: n1}", after=awaited, lasting=MS))

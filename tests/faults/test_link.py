@@ -76,7 +76,6 @@ def test_rules_of_two_faults_work_together_and_heal_apart() -> None:
     assert heard(world, 50 * MS)["n1", "n2"] > 8
 
 
-@pytest.mark.slow
 def test_what_a_rule_draws_hangs_on_the_id_of_its_fault() -> None:
     def lost(name: str) -> int:
         world = running_world()

@@ -25,7 +25,6 @@ def arrivals(world: World, source: str = "n1", target: str = "n2") -> list[tuple
     return found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("copy", "most"), [("0%", 1), ("100%", 2)])
 def test_some_messages_are_late_within_the_limit_and_none_is_lost(copy: str, most: int) -> None:
     world = running_world()

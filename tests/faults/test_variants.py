@@ -65,7 +65,6 @@ def test_a_fault_is_written_out_as_it_was_read(verb: str, body: str) -> None:
     assert make_fault(verb, written) == fault
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("verb", "body"), CASES)
 def test_a_fault_heals_back_to_the_same_world(verb: str, body: str) -> None:
     world = running_world()

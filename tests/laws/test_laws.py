@@ -14,7 +14,6 @@ from tests.laws.program import Program
 from tests.laws.programs import programs
 
 
-@pytest.mark.slow
 @settings(max_examples=80, deadline=None, derandomize=True, database=None, suppress_health_check=list(HealthCheck))
 @given(programs(), st.integers(0, 3))
 def test_programs_do_on_the_engine_what_the_model_allows(program: Program, seed: int) -> None:

@@ -3,7 +3,6 @@
 import json
 from collections.abc import Sequence
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -12,8 +11,6 @@ from sim import MS, Actor, Model, System
 from sim.execution.result import FiredFault
 from sim.scenario.loader import load_text
 from sim.world.trace import NODE, decode_records
-
-pytestmark = pytest.mark.slow
 
 Entry = dict[str, object]
 

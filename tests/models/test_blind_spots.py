@@ -26,13 +26,11 @@ from sim.checks.timeline import FaultSpan
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 
 
-@pytest.mark.slow
 def test_a_strict_queue_starves_behind_a_job_that_needs_two_gpus_on_one_node() -> None:
     result = run(load(SCENARIOS / "veriflow/strict-head.yaml", ("systems.cluster.mutant=never-reclaims",)))
     assert "fair" in [verdict.check for verdict in result.failed]
 
 
-@pytest.mark.slow
 def test_a_map_must_not_list_a_shard_again_after_it_was_unloaded(monkeypatch: pytest.MonkeyPatch) -> None:
     next_map = Controller._next_map
     seen: dict[int, Copy] = {}
@@ -64,7 +62,6 @@ def test_raft_must_give_a_client_the_reply_to_its_own_write(monkeypatch: pytest.
     assert ("exactly-once", "other-write") in failures("raft/calm", "duration=1s", "settle=0s", "checks=[]")
 
 
-@pytest.mark.slow
 def test_a_general_swarm_finds_a_raft_server_that_refuses_to_repair() -> None:
     found = failures("raft/swarm-rare-rot", "systems.kv.mutant=crashes-on-corruption", seed=2)
     assert [check for check, _ in found] == ["liveness"]
@@ -112,7 +109,6 @@ def test_only_its_own_ends_excuse_a_webhook(node: str, is_reported: bool, monkey
     assert (("webhooks-once", "never-processed") in found) == is_reported
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("node", "seed"), [("role:provider", 10), ("random:1", 10), ("random:1", 19)])
 def test_the_bakery_is_not_blamed_for_work_that_needs_a_dead_node(node: str, seed: int) -> None:
     fault = f"faults=[{{at: 3s, crash: {{nodes: '{node}', restart: never}}}}]"
@@ -129,7 +125,6 @@ def dies(nodes: str) -> str:
     return f"faults=[{{at: 2s, crash: {{nodes: '{nodes}', restart: never}}}}]"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "status"), [("n3", "pass"), ("role:serving/engine", "unknown")])
 def test_the_stack_keeps_its_goodput_without_a_minority_of_its_store(nodes: str, status: str) -> None:
     overrides = (dies(nodes), "duration=16s", "workload.0.clients=1", "workload.0.timeout=2s")

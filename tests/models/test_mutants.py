@@ -24,7 +24,7 @@ SCENARIOS += [
 ]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", MUTANTS)
 def test_an_expected_check_finds_a_mutant_within_the_stated_seeds(name: str) -> None:
     mutant = MUTANTS[name]
@@ -39,7 +39,7 @@ def runs_plain(recipe: str) -> bool:
     return ROOT / recipe in SCENARIOS and load(ROOT / recipe).scenario.expect == "pass"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("recipe", [recipe for recipe in sorted(RECIPES) if not runs_plain(recipe)])
 def test_the_reference_is_silent_on_the_recipes(recipe: str) -> None:
     assert run(recipe_of(RECIPES[recipe], planted=False), 2).failed == ()
@@ -50,7 +50,7 @@ def name_of(path: Path) -> str:
     return path.relative_to(ROOT / "scenarios").with_suffix("").as_posix()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("path", SCENARIOS, ids=name_of)
 def test_every_shipped_scenario_does_what_it_expects(path: Path) -> None:
     loaded = load(path)
@@ -71,7 +71,6 @@ def test_a_scenario_that_expects_a_pass_holds_on_twenty_seeds(path: Path) -> Non
     assert {seed: failed[0].detail for seed in range(1, 21) if (failed := run(loaded, seed).failed)} == {}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 1 + size(1, soak=5)))
 def test_the_reference_survives_the_swarm(seed: int) -> None:
     assert run(load(ROOT / "scenarios/raft/swarm.yaml", ("duration=15s",)), seed).failed == ()

@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-import pytest
-
 import sim
 
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
@@ -14,7 +12,6 @@ def statuses(scenario: str, *overrides: str) -> dict[str, str]:
     return {verdict.check: verdict.status for verdict in run.checks}
 
 
-@pytest.mark.slow
 def test_a_router_may_write_before_its_recovery_is_durable() -> None:
     faults = """faults=[
         {every: {exponential: 700ms}, for: 20ms..1500ms, disk: {nodes: "random:3", slow: 200}},

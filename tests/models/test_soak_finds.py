@@ -3,8 +3,6 @@
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from models.smartsearch.events import Recovered, Truncated
 from sim import SECOND, Emitted, load, run
 from sim.execution.running import Running
@@ -25,7 +23,6 @@ def test_raft_repairs_an_unknown_entry_that_follows_a_hole_without_a_mark() -> N
     assert events.index(("n1", "CopyLost", 6, 6)) < events.index(("n1", "Repaired", 6, 6))
 
 
-@pytest.mark.slow
 def test_a_deposed_broker_may_acknowledge_after_its_successor_has_lost_its_disk() -> None:
     events = events_of_passing_run("smartsearch/log-only-page-cache-swarm", 20215)
     elected, acknowledged = events.index(("n2", "BecameLeader", 0, 2)), events.index(("n1", "Acked", 0, 18))
@@ -62,13 +59,11 @@ def test_tyche_need_not_end_a_preload_whose_unload_overtakes_its_load() -> None:
     assert result.failed == ()
 
 
-@pytest.mark.slow
 def test_tyche_may_answer_late_while_it_works_off_the_requests_of_a_long_outage() -> None:
     result = run(load(SCENARIOS / "tyche/swarm.yaml"), 710068)
     assert [(check.status, check.excused > 0) for check in result.checks if check.is_of("liveness")] == [("pass", True)]
 
 
-@pytest.mark.slow
 def test_the_stack_gives_no_step_to_a_replayed_poll() -> None:
     result = run(load(SCENARIOS / "stack/swarm-state.yaml"), 1000002, keep_trace=True)
     records = list(decode_records(b"".join(result.trace)))
@@ -77,7 +72,6 @@ def test_the_stack_gives_no_step_to_a_replayed_poll() -> None:
     assert result.failed == ()
 
 
-@pytest.mark.slow
 def test_a_veriflow_agent_that_polls_its_runtime_survives_a_lost_notice_of_an_exit() -> None:
     swarm = load(SCENARIOS / "veriflow/timeouts-swarm.yaml")
     assert run(swarm, 1000034).failed == ()
@@ -91,7 +85,6 @@ def test_a_conditional_put_whose_second_commit_is_refused_may_have_taken_effect(
     assert result.failed == ()
 
 
-@pytest.mark.slow
 def test_an_honest_anchor_takes_no_document_that_a_byzantine_anchor_passes_on() -> None:
     loaded = load(SCENARIOS / "stack/swarm-organisations.yaml", ("duration=6100ms", "settle=100ms"))
     result = run(loaded, 2000007, keep_trace=True)
@@ -99,6 +92,5 @@ def test_an_honest_anchor_takes_no_document_that_a_byzantine_anchor_passes_on() 
     assert result.failed == ()
 
 
-@pytest.mark.slow
 def test_a_veriflow_controller_looks_at_all_jobs_when_its_lapsed_lease_is_renewed() -> None:
     assert run(load(SCENARIOS / "veriflow/timeouts-swarm.yaml"), 3000127).failed == ()

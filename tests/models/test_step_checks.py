@@ -72,7 +72,6 @@ def test_a_wrong_step_is_reported(
     assert failure in failures(scenario, *SHORT)
 
 
-@pytest.mark.slow
 def test_a_map_without_copies_is_not_full_service(monkeypatch: pytest.MonkeyPatch) -> None:
     rewrite_events(monkeypatch, "MapChanged", lambda event: [replace(event, map=replace(event.map, copies=()))])
     assert "liveness/incomplete-map" in failures("rfid_moe/small-swarm")

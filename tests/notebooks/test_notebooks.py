@@ -20,7 +20,7 @@ from tests.programs.services.running import needs_pipeline, needs_servers
 
 ROOT = Path(__file__).parents[2]
 TEXTS = sorted((ROOT / "notebooks").glob("[0-9]*.py"))
-MARKS = {"12_a_real_service": [needs_linux, needs_servers], "14_the_real_pipeline": [needs_pipeline, pytest.mark.slow]}
+MARKS = {"12_a_real_service": [needs_linux, needs_servers], "14_the_real_pipeline": [needs_pipeline]}
 RUN = [pytest.param(text, id=text.stem, marks=MARKS.get(text.stem, ())) for text in TEXTS]
 FACES = {"sim": sim, "sim.checks": sim.checks, "reports.figures": figures, "reports.frames": frames}
 PUBLIC = {"sim", "sim.checks", "sim.agreement", "reports"}
@@ -36,7 +36,6 @@ def kernel() -> Iterator[KernelManager]:
         manager.cleanup_resources()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("text", RUN)
 @pytest.mark.filterwarnings("ignore")  # of the kernel's own machinery
 def test_a_notebook_runs_and_its_last_cell_answers(text: Path, kernel: KernelManager) -> None:
@@ -93,7 +92,6 @@ def test_it_uses_public_names_only(text: Path) -> None:
             assert not (node.attr.startswith("_") and not node.attr.startswith("__"))
 
 
-@pytest.mark.slow
 def test_the_page_lists_every_notebook_with_its_question() -> None:
     page = (ROOT / "docs" / "notebooks.md").read_text()
     for text in TEXTS:
@@ -104,7 +102,6 @@ def test_the_page_lists_every_notebook_with_its_question() -> None:
     assert ast.parse(code)
 
 
-@pytest.mark.slow
 def test_the_code_of_the_page_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     import matplotlib as mpl
     import matplotlib.pyplot as plt

@@ -70,7 +70,6 @@ def test_the_message_names_the_location_and_the_remedy(source: str, message: str
         run_source(source)
 
 
-@pytest.mark.slow
 def test_a_busy_loop_during_import_is_located(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(channel, "BUSY_LIMIT_S", 0.2)
     monkeypatch.setattr(channel, "CHECK_INTERVAL_S", 0.3)
@@ -78,7 +77,6 @@ def test_a_busy_loop_during_import_is_located(monkeypatch: pytest.MonkeyPatch) -
         run_source("while True: time = 1", fresh=True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "location"), [("sleep(99)", "sample.py:5: "), ("pthread_mutex_lock(mutex)", "0s: ")], ids=["sleep", "lock"]
 )
@@ -117,7 +115,6 @@ class Client:
     assert counts.ok > 5 > counts.unknown
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("statement", ["time.sleep(0.1)", "threading.Thread(target=int).start()"])
 def test_a_module_may_block_during_import(statement: str) -> None:
     assert printed(run_source(f"{statement}\ndef main(): print('up'); time.sleep(9)", fresh=True)) == ["up"]
@@ -148,13 +145,11 @@ def main():
     assert "sample.py:8: setsockopt(IP_OPTIONS) is not simulated" in configured.notes[0]
 
 
-@pytest.mark.slow
 def test_a_program_that_exits_again_and_again_is_reported_with_its_last_error() -> None:
     result = run_source("def main():\n time.sleep(0.1)\n raise KeyError('port')", overrides=("duration=9s",))
     assert re.fullmatch(r"n1 exited \d+ times, last with sample.py:6: KeyError: 'port'", result.notes[0])
 
 
-@pytest.mark.slow
 def test_a_module_may_open_a_database_during_import() -> None:
     source = "import sqlite3\ndb = sqlite3.connect('top.db')\ndef main(): print(*db.execute('select 1')); time.sleep(9)"
     assert printed(run_source(source, fresh=True)) == ["(1,)"]
@@ -174,7 +169,6 @@ def test_a_module_may_lie_in_nested_namespace_packages() -> None:
     assert "outer.inner.leaf" in imported_by(["sample"]).files
 
 
-@pytest.mark.slow
 def test_numbers_and_booleans_need_no_quotes() -> None:
     given = ("systems.kv.parameters.arguments=[8000, 0.5]", "systems.kv.parameters.environment={DEBUG: true}")
     result = run_source(
@@ -183,7 +177,6 @@ def test_numbers_and_booleans_need_no_quotes() -> None:
     assert printed(result) == ["['8000', '0.5'] true"]
 
 
-@pytest.mark.slow
 def test_a_plain_function_can_be_an_asgi_application() -> None:
     assert "lifespan" in printed(run_source("async def main(scope, receive, send): print(scope['type'])"))
 

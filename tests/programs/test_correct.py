@@ -14,7 +14,6 @@ def play(preempt: str, seed: int) -> Run:
     return run(load_text(f"version: 1\nname: correct\nduration: 20s\nsystems: {{p: {system}}}"), seed)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("preempt", ["waits", "calls", "lines"])
 def test_no_item_is_lost_or_doubled(preempt: str) -> None:
     for seed in range(size(2, soak=40)):

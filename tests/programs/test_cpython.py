@@ -15,7 +15,6 @@ QUICK = (
 )
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(not is_available(), reason="needs Python 3.11 with its package `test`")
 def test_each_test_passes_or_is_refused_or_has_a_known_reason() -> None:
     outcomes = list(run_unprivileged(QUICK))

@@ -8,7 +8,6 @@ from tests.programs.playing import play
 WORK = "workload: {clients: 2, rate: 20/s, keys: 2, mix: {get: 1, put: 1}}\nchecks: [linearizable]\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("verb", sorted(FAULTS))
 def test_a_program_that_syncs_survives_it(verb: str) -> None:
     example = FAULTS[verb].example

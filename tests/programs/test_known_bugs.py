@@ -13,7 +13,6 @@ from tests.programs.playing import play, printed
 BUGS = Path(__file__).parents[2] / "scenarios" / "known_bugs"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "remedy"),
     [
@@ -26,7 +25,6 @@ def test_the_bug_shows_unless_its_condition_is_changed(name: str, remedy: str) -
     assert run(load(BUGS / f"{name}.yaml", (remedy, "expect=pass"))).verdict == "pass"
 
 
-@pytest.mark.slow
 def test_the_current_redis_py_keeps_the_reply_of_a_cancelled_call_from_the_next() -> None:
     result = run(load(BUGS / "redis-py-cancel.yaml", ("expect=pass",)))
     assert (result.verdict, result.counts.ok, result.counts.unknown) == ("pass", 3, 1)

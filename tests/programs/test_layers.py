@@ -86,7 +86,6 @@ def on_node(kind: str) -> Answers:
     return _by_question(lines_on_node(kind, "posix", QUESTIONS))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("question", QUESTIONS)
 def test_a_node_answers_as_linux_does(question: str, kind: str, on_linux: Answers, on_node: Answers) -> None:
     assert on_linux[question]

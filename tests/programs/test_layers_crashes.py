@@ -10,8 +10,6 @@ from sim.scenario.plan import draw_plan
 from tests.programs.linux.running import needs_linux, on_node, output
 from tests.programs.test_layers import KINDS, lines_on_node
 
-pytestmark = pytest.mark.slow
-
 
 def lines(kind: str, question: str, disk: str = "lose-unsynced", after: object = None, **more: Any) -> list[str]:
     faults = [

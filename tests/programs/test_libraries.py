@@ -17,7 +17,6 @@ PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "programs.md").read_t
 ROWS = re.findall(r"^\| `([\w.]+)` \|", PAGE.partition("## Libraries")[2], flags=re.M)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("library", [row for row in ROWS if row != "pysyncobj"])
 def test_a_library_runs_unmodified(library: str) -> None:
     module = "frameworks" if hasattr(frameworks, "serve_" + library.replace(".", "_")) else "libraries"

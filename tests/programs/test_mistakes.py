@@ -25,26 +25,22 @@ def totals(how: str, preempt: str) -> set[str]:
     return {printed(play(f"counts, {how}", f"preempt: {preempt}", seed=seed))[0] for seed in range(8)}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("how", ["locks_twice", "deadlocks", "file", "sql"])
 def test_a_race_shows_unless_threads_switch_only_where_they_wait(how: str) -> None:
     assert totals(how, "calls") != {"100"}
     assert totals(how, "waits") == {"100"}
 
 
-@pytest.mark.slow
 def test_a_race_between_two_lines_needs_the_option() -> None:
     assert totals("unlocked", "lines") != {"100"}
     assert totals("unlocked", "calls") == totals("locked", "lines") == {"100"}
 
 
-@pytest.mark.slow
 def test_the_seed_decides_a_race() -> None:
     first, again = (play("counts, file", "preempt: lines") for _ in "ab")
     assert (first.fingerprint, printed(first)) == (again.fingerprint, printed(again))
 
 
-@pytest.mark.slow
 def test_a_kill_lands_between_two_file_calls() -> None:
     assert set(printed(play("rewrites", crash="keep", every="every: 50ms"))) == {"new", "whole", ""}
 
@@ -57,7 +53,6 @@ def test_hashes_process_ids_and_listings_differ_as_between_real_processes() -> N
     assert "abcdefgh" != first[2] == restarted[2] != other[2]
 
 
-@pytest.mark.slow
 def test_a_given_hash_seed_holds_on_every_node() -> None:
     result = play("differs", "environment: {PYTHONHASHSEED: 7}", nodes=2)
     assert printed(result)[0].split()[0] == printed(result, "n2")[0].split()[0]
@@ -77,13 +72,11 @@ def test_with_strict_names_only_a_sync_of_the_right_directory_counts(synced: str
     assert printed(play(f"stores, durably, {synced}", "names: strict", crash="lose-unsynced")) == [found]
 
 
-@pytest.mark.slow
 def test_the_rename_of_a_directory_is_atomic() -> None:
     found = {printed(play("stores, renames", seed=seed, crash="torn"))[0] for seed in range(8)}
     assert found == {BOTH, BOTH.replace("old", "new")}
 
 
-@pytest.mark.slow
 def test_a_file_from_before_the_run_is_durable_and_the_hosts_copy_stays(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -95,7 +88,6 @@ def test_a_file_from_before_the_run_is_durable_and_the_hosts_copy_stays(
     assert Path("gone.txt").exists()
 
 
-@pytest.mark.slow
 def test_a_system_without_clients_leaves_the_verdict_to_the_others_and_a_fault_may_use_its_host_name() -> None:
     text = f"""
 version: 1

@@ -14,7 +14,6 @@ from sim.cli import main
 SHORT = ("duration=14s", "settle=2s", "nemesis=", "faults=[{every: 4s, for: 500ms, crash: {nodes: n1}}]")
 
 
-@pytest.mark.slow
 def test_a_new_program_passes_until_its_sync_is_taken_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", [*sys.path])
@@ -36,7 +35,6 @@ def test_a_new_program_cuts_off_a_torn_line_before_it_appends(tmp_path: Path, mo
     assert journal.read_text() == '["k", "whole"]\n'
 
 
-@pytest.mark.slow
 def test_copies_of_old_segments_do_not_repeat_a_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", [*sys.path])

@@ -12,7 +12,6 @@ FILES = dict(re.findall(r"`(notes\.\w+)`:\n\n```\w+\n(.*?)```", PAGE, flags=re.S
 SHORT = ("duration=6s", "settle=1s")
 
 
-@pytest.mark.slow
 def test_the_service_loses_notes_until_it_syncs_before_it_answers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

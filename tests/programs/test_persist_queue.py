@@ -2,11 +2,7 @@
 
 from pathlib import Path
 
-import pytest
-
 from sim import load, run
-
-pytestmark = pytest.mark.slow
 
 BUG = Path(__file__).parents[2] / "scenarios" / "known_bugs" / "persist-queue-put.yaml"
 

@@ -74,7 +74,6 @@ def test_garbage_is_collected_where_the_run_decides() -> None:
     assert first.startswith("freed 1001.0")
 
 
-@pytest.mark.slow
 def test_several_programs_find_each_other_by_host_names() -> None:
     parameters = '{main: "tests.programs.apps:main", arguments: [meets, "{name} of {peers}"]}'
     systems = "".join(f"  {name}: {{model: program, nodes: 2, parameters: {parameters}}}\n" for name in ("web", "base"))
@@ -197,7 +196,6 @@ def test_a_program_that_never_gives_way_is_stopped_and_its_line_named(monkeypatc
         play("spins")
 
 
-@pytest.mark.slow
 def test_a_set_of_objects_iterates_alike_in_every_process_and_hash_seed() -> None:
     code = (
         "from tests.programs.playing import play\n"

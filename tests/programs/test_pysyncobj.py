@@ -6,8 +6,6 @@ import pytest
 
 from sim import load, run
 
-pytestmark = pytest.mark.slow
-
 BUGS = Path(__file__).parents[2] / "scenarios" / "known_bugs"
 REPAIRED = ("systems.kv.parameters.main=pysyncobj_table:repaired", "expect=pass")
 

@@ -97,7 +97,6 @@ def test_nothing_that_changes_the_host_is_listed_as_harmless() -> None:
     assert not {62, 164, 165, 169, 170, 227, 234, 101} & {numbers[0] for numbers in HARMLESS.values()}
 
 
-@pytest.mark.slow
 def test_neither_a_program_nor_its_libraries_change_a_real_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -121,7 +120,6 @@ def test_neither_a_program_nor_its_libraries_change_a_real_file(
     assert any("careless.py:3: the system call truncate from C code" in note for note in result.notes)
 
 
-@pytest.mark.slow
 def test_a_program_inherits_no_open_file_of_the_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The filter allows `write`. With an empty cache, the fork server has bytecode to write while it starts."""
     (tmp_path / "careless.py").write_text(
@@ -132,7 +130,6 @@ def test_a_program_inherits_no_open_file_of_the_host(tmp_path: Path, monkeypatch
     assert printed(run(load_text(SCENARIO, overrides=(cache,)))) == ["[]"]
 
 
-@pytest.mark.slow
 def test_a_kernel_without_filters_is_reported_once(tmp_path: Path) -> None:
     """The simulator runs in a process of its own, under a filter that only fails `prctl`."""
     architecture = ARCHITECTURES[os.uname().machine]

@@ -4,8 +4,6 @@ import pytest
 
 from tests.programs.playing import play, printed
 
-pytestmark = pytest.mark.slow
-
 CUTS = """
 workload: {clients: 3, rate: 20/s, keys: 2, mix: {get: 1, put: 1}}
 faults: [{every: 700ms, for: 200ms, crash: {nodes: n1, disk: MODE}}]

@@ -78,7 +78,6 @@ def test_the_requests_log_in_create_update_and_delete(new, capsys):
     assert "left out POST /import" in printed
 
 
-@pytest.mark.slow
 def test_a_pattern_gets_the_same_drawn_value_each_time(new, tmp_path):
     text = SHOP.replace("code: {type: string}", "code: {type: string, pattern: '^[A-Z]{2}-[0-9]{3}$'}")
     assert (new(text), new(text, "again")) == (0, 0)

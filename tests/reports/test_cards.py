@@ -47,7 +47,6 @@ def test_a_run_shows_its_verdict_its_checks_and_how_to_see_it_again() -> None:
     assert "get#3 by c2 read the stale &#x27;before&#x27;" in text
 
 
-@pytest.mark.slow
 def test_a_sweep_shows_shares_with_intervals_and_the_command_of_the_smallest_seed() -> None:
     text = shown(swept())
     assert "election-safety" in text
@@ -55,7 +54,6 @@ def test_a_sweep_shows_shares_with_intervals_and_the_command_of_the_smallest_see
     assert f"--seed {swept().failures[0].example_run.seed}" in text
 
 
-@pytest.mark.slow
 def test_verdicts_matrices_shrinks_and_explanations_show_themselves() -> None:
     assert "linearizable" in shown(storm().checks[0])
     assert "old-votes" in shown(hunted())
@@ -63,7 +61,6 @@ def test_verdicts_matrices_shrinks_and_explanations_show_themselves() -> None:
     assert "f1" in shown(sim.explain(stale()))
 
 
-@pytest.mark.slow
 def test_hostile_texts_stay_text() -> None:
     verdict = replace(storm().checks[0], check=HOSTILE, detail=HOSTILE * 300, because=(HOSTILE,))
     hostile = replace(storm(), scenario=HOSTILE, reproduce=HOSTILE, checks=(verdict,), notes=(HOSTILE,))
@@ -72,7 +69,6 @@ def test_hostile_texts_stay_text() -> None:
         assert len(text) < 10_000
 
 
-@pytest.mark.slow
 def test_results_are_frozen_and_tab_finds_what_there_is() -> None:
     with pytest.raises(FrozenInstanceError):
         storm().verdict = "fail"  # type: ignore[misc] # that is the point
@@ -102,7 +98,6 @@ def test_an_interrupt_keeps_what_is_done(monkeypatch: pytest.MonkeyPatch) -> Non
     assert "INTERRUPTED" in shown(found)
 
 
-@pytest.mark.slow
 def test_what_is_shrunk_fails_alone_in_the_same_way() -> None:
     small = sim.shrink(stale(), quiet=True)
     assert small.steps
@@ -123,7 +118,6 @@ def test_a_scenario_with_other_values_is_checked_as_a_file_is() -> None:
         loaded.with_(duration=20)
 
 
-@pytest.mark.slow
 def test_a_script_without_a_main_guard_can_sweep_on_processes() -> None:
     code = f"import sim; s = sim.sweep({str(ROOT / 'scenarios/raft/calm.yaml')!r}, 2, jobs=2); print(len(s.rows))"
     script = ROOT / "tests" / "reports" / "stage.py"

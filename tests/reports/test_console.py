@@ -113,7 +113,6 @@ def test_a_build_on_github_is_told_where_and_how_to_see_it_again(tmp_path: Path,
     assert capsys.readouterr().err == ""
 
 
-@pytest.mark.slow
 def test_a_kept_run_can_be_explained_by_its_folder(tmp_path: Path, capsys: Out) -> None:
     assert main(["run", STALE, "--save", str(tmp_path)]) == 0
     capsys.readouterr()

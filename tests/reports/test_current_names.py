@@ -106,7 +106,6 @@ def test_the_mutants_command_accepts_an_old_name(scenario: Path, capsys: pytest.
     assert err.count("'old-bug' is deprecated") == 1
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--set", "--vary"])
 def test_a_sweep_on_several_workers_warns_once(scenario: Path, option: str) -> None:
     options = [option, "systems.s.mutant=old-bug", "--seeds=4", "--jobs=2", "--no-save"]

@@ -50,7 +50,6 @@ def test_every_figure_is_here() -> None:
     assert {*EVERY, "panels", "save"} == set(figures.__all__)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", EVERY)
 def test_equal_input_gives_equal_bytes(name: str, tmp_path: Path) -> None:
     one, other = (figures.save(EVERY[name](None), tmp_path / f"{n}.svg").read_bytes() for n in (1, 2))
@@ -89,7 +88,6 @@ def test_what_a_violation_rests_on_is_drawn_thick_and_said() -> None:
     assert any("involved in the violation" in text.get_text() for text in ax.texts)
 
 
-@pytest.mark.slow
 def test_messages_that_never_arrived_end_in_a_cross() -> None:
     ax = figures.space_time(storm(), "4900ms", "5100ms")
     crosses = [line for line in ax.lines if line.get_marker() == "x"]
@@ -105,7 +103,6 @@ def test_panels_are_axes_in_the_same_style() -> None:
     assert above.figure is below.figure
 
 
-@pytest.mark.slow
 def test_too_many_messages_are_thinned_and_the_caption_says_so() -> None:
     said = [text.get_text() for text in figures.space_time(storm(), "0s", "5s").texts]
     assert any("one in " in text for text in said)

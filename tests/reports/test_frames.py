@@ -46,7 +46,6 @@ def test_columns_and_dtypes_are_those_of_the_page(name: str) -> None:
     assert len(frame) > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", FRAMES)
 def test_every_call_gives_a_fresh_frame(name: str) -> None:
     one, other = FRAMES[name](), FRAMES[name]()
@@ -78,7 +77,6 @@ def test_operations_count_as_the_run_does_and_open_ones_never_return() -> None:
     assert ((closed["ret_ns"] - closed["call_ns"]) / 1e6 - closed["latency_ms"]).abs().max() < 1e-9
 
 
-@pytest.mark.slow
 def test_every_copy_of_a_message_has_one_fate_and_the_traffic_adds_up() -> None:
     frame, counts = frames.messages(storm()), storm().counts
     fates = frame["fate"].value_counts().to_dict()
@@ -101,7 +99,6 @@ def test_messages_under_way_when_a_run_ends_are_in_flight() -> None:
     assert (flying["sent_ns"] > run.virtual_ns - 300_000_000).all()
 
 
-@pytest.mark.slow
 def test_a_cause_is_the_message_that_was_being_handled() -> None:
     frame = frames.messages(storm())
     refusals = frame[frame["kind"] == "NotLeader"].merge(frame, left_on="cause", right_on="id", suffixes=("", "_of"))
@@ -111,7 +108,6 @@ def test_a_cause_is_the_message_that_was_being_handled() -> None:
     assert (refusals["sent_ns"] == refusals["delivered_ns_of"]).all()
 
 
-@pytest.mark.slow
 def test_what_was_cut_names_the_partition_and_what_was_lost_on_an_ordinary_day_the_network() -> None:
     frame, cut = frames.messages(storm()), next(one for one in storm().fired if one.kind == "partition")
     assert set(frame[frame["fate"] == "cut"]["fault"]) == {cut.id}
@@ -130,7 +126,6 @@ def test_events_have_a_column_for_each_field_and_taken_names_an_underscore() -> 
     assert len(frames.events(storm())) >= len(appended) + len(saves)
 
 
-@pytest.mark.slow
 def test_samples_follow_an_events_field_or_what_is_on_its_way() -> None:
     committed = frames.samples(storm(), "Committed.index")
     assert committed.groupby("node", observed=True)["value"].max().max() > 10
@@ -152,7 +147,6 @@ def test_what_is_not_there_is_said_with_what_is(ask: Callable[[], object], error
         ask()
 
 
-@pytest.mark.slow
 def test_the_seed_runs_again_once_and_says_so(capsys: pytest.CaptureFixture[str]) -> None:
     run = sim.run(sim.load(ROOT / "scenarios/raft/calm.yaml").with_(duration="2s", settle="1s"), 5)
     frames.events(run, "HardStateSaved")
@@ -160,7 +154,6 @@ def test_the_seed_runs_again_once_and_says_so(capsys: pytest.CaptureFixture[str]
     assert capsys.readouterr().err == "raft-calm seed 5 runs again, with everything recorded\n"
 
 
-@pytest.mark.slow
 def test_a_run_that_comes_out_differently_is_refused() -> None:
     from dataclasses import replace
 
@@ -170,7 +163,6 @@ def test_a_run_that_comes_out_differently_is_refused() -> None:
         frames.messages(replace(storm(), loaded=None))
 
 
-@pytest.mark.slow
 def test_faults_that_found_no_target_are_rows_too() -> None:
     run = sim.run(ROOT / "scenarios/known_bugs/forgets-vote.yaml")
     frame = frames.faults(run)
@@ -179,7 +171,6 @@ def test_faults_that_found_no_target_are_rows_too() -> None:
     assert frame["inject_ns"].is_monotonic_increasing
 
 
-@pytest.mark.slow
 def test_rows_have_a_column_for_each_varied_path_and_the_first_failed_check() -> None:
     frame = frames.rows(swept())
     assert list(frame.columns[:3]) == ["seed", "network.loss", "systems.kv.nodes"]

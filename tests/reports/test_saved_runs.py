@@ -33,7 +33,6 @@ def tables(run: sim.Run) -> list[DataFrame]:
     ]
 
 
-@pytest.mark.slow
 def test_a_failing_run_gives_the_same_outputs_after_its_model_is_deleted() -> None:
     live, run = record(sim.load("relay.yaml"), 1), sim.run("relay.yaml", 1)
     exports = {name: export.write(live) for name, export in EXPORTS.items() if name != "parquet"}
@@ -53,7 +52,6 @@ def test_a_failing_run_gives_the_same_outputs_after_its_model_is_deleted() -> No
     assert figures.space_time(saved, "290ms", "330ms").has_data()
 
 
-@pytest.mark.slow
 def test_the_page_of_a_layered_system_is_the_same_from_its_files() -> None:
     loaded = sim.load(ROOT / "scenarios/stack/what-if-worker-crashes.yaml", ("systems.stack.mutant=key-per-attempt",))
     loaded = loaded.with_(stop="violation")
@@ -63,7 +61,6 @@ def test_the_page_of_a_layered_system_is_the_same_from_its_files() -> None:
     assert page_of(saved_recording(saved_runs.open_run(folder))) == page_of(record(loaded, run.seed))
 
 
-@pytest.mark.slow
 def test_running_the_seed_after_the_fix_keeps_the_run_that_failed(capsys: pytest.CaptureFixture[str]) -> None:
     main(["run", "relay.yaml"])
     failing = sim.open_run(FOLDER).fingerprint
@@ -89,7 +86,6 @@ def test_a_run_that_cannot_be_repeated_keeps_its_verdict(capsys: pytest.CaptureF
     assert sim.open_run(FOLDER).failed
 
 
-@pytest.mark.slow
 def test_a_sweep_saves_its_first_failing_seed() -> None:
     assert main(["sweep", "relay.yaml", "--seeds", "3", "--vary", "duration=250ms,600ms", "--executor", "serial"]) == 1
     write_model(None)
@@ -100,7 +96,6 @@ def test_a_sweep_saves_its_first_failing_seed() -> None:
     assert main(["report", "runs/relay/sweep.sqlite"]) == 0
 
 
-@pytest.mark.slow
 def test_a_long_run_keeps_the_part_that_leads_to_the_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     write_model(SOURCE.replace("300 * MS", "3000 * MS"))
     monkeypatch.setattr(saved_runs, "TRACE_BYTES_MAX", 40_000)
@@ -174,7 +169,6 @@ def test_saved_events_get_the_classes_that_their_module_holds_and_not_later_copi
     assert kinds == {current.Stored} != {copies["Stored"]}
 
 
-@pytest.mark.slow
 def test_the_figures_of_a_model_take_a_saved_run() -> None:
     from models.stack.analysis import figures as figure
 

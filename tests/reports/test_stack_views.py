@@ -13,8 +13,6 @@ from sim import load, open_run, run
 from sim.cli import main
 from sim.scenario.loader import load_text
 
-pytestmark = pytest.mark.slow
-
 LYING = """
 version: 2
 name: lying-replica

@@ -85,7 +85,6 @@ def models(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     sys.path.remove(str(folder))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("overrides", [(), ("systems.s.parameters.old_gap=4ms",)])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_old_and_new_names_give_the_same_run(seed: int, overrides: tuple[str, ...]) -> None:
@@ -99,7 +98,6 @@ def test_old_and_new_names_give_the_same_run(seed: int, overrides: tuple[str, ..
     assert after.failed[0].is_of("old_check")
 
 
-@pytest.mark.slow
 def test_the_command_warns_once_per_old_name(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "outdated.yaml"
     file.write_text(OUTDATED)

@@ -57,25 +57,21 @@ def _kinds(loaded: LoadedScenario) -> set[str]:
     return {kind for seed in SEEDS for planned in _plan(loaded, seed).faults for kind in kinds_of(planned.fault)}
 
 
-@pytest.mark.slow
 def test_the_draws_of_auto_stay_as_they_were_released() -> None:
     cases = [with_drawn_faults(case_of(_load(f"systems.main.nodes={1 + seed % 5}"), seed)).data for seed in SEEDS]
     assert hashlib.sha256(json.dumps(cases).encode()).hexdigest()[:16] == "da5bd3ceb2e661b3"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_auto_draws_every_kind_but_none_that_destroys_synced_data(nodes: int) -> None:
     assert _kinds(_load(f"systems.main.nodes={nodes}")) == set(SHARES)
 
 
-@pytest.mark.slow
 def test_except_and_also_change_the_kinds_by_name_or_by_fault() -> None:
     loaded = _load("nemesis={except: [duplicate, clock, wipe], also: [bit-rot]}")
     assert _kinds(loaded) == {*SHARES, "bit-rot"} - {"duplicate", *expanded(["clock"])}
 
 
-@pytest.mark.slow
 def test_a_mix_of_ones_own_loses_the_excepted_kinds_and_keeps_its_other_faults() -> None:
     whole, less = _load(OWN_MIX), _load(OWN_MIX, "nemesis.except=[clock-freeze, duplicate]")
     assert _kinds(whole) - _kinds(less) == {"clock-freeze", "duplicate"}
@@ -84,7 +80,6 @@ def test_a_mix_of_ones_own_loses_the_excepted_kinds_and_keeps_its_other_faults()
     assert all(one in _plan(less, 1).faults for one in untouched)
 
 
-@pytest.mark.slow
 def test_max_down_keeps_auto_from_crashing_all_servers() -> None:
     def crashes_all(loaded: LoadedScenario) -> bool:
         return any(one.fault.max_unavailable(3) > 1 for seed in SEEDS for one in _plan(loaded, seed).faults)
@@ -138,7 +133,6 @@ def test_a_wrong_nemesis_is_reported_with_its_line(nemesis: str, message: str) -
     assert (problem.line, message in problem.message) == (8, True), problem
 
 
-@pytest.mark.slow
 def test_a_sweep_keeps_a_rare_bug_apart_from_a_common_one() -> None:
     """The log loses a checkpoint in a power cut. Its requests have no ids, so a late copy is applied again."""
     found = sweep(scenario_of("wal", has_bug=True).with_({"nemesis.except": []}), 40, jobs=1, quiet=True)
@@ -248,7 +242,6 @@ def test_a_sweep_does_not_miss_the_kinds_that_its_points_replace() -> None:
     assert verdict_without_failures(found, summarise(found)) == ("pass", "")
 
 
-@pytest.mark.slow
 def test_auto_kills_workers_of_real_programs_and_keeps_to_the_verbs_of_their_client(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

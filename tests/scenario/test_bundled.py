@@ -14,7 +14,6 @@ from sim.model import model_names
 FOLDER = scenario_index.FOLDER
 
 
-@pytest.mark.slow
 def test_the_index_is_the_generated_one_and_describes_every_scenario() -> None:
     page = scenario_index.PAGE.read_text("utf-8")
     assert page == scenario_index.page(), "make schema"

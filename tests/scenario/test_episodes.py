@@ -84,7 +84,6 @@ def test_any_duration_gives_a_valid_plan(duration):
         with_drawn_faults(case_of(loaded(SERVICE, duration=duration, settle="0s"), seed)).load()
 
 
-@pytest.mark.slow
 def test_episodes_that_are_written_out_give_the_same_run():
     given = loaded(RAFT, settle="5s")
     for seed in (2, 4):

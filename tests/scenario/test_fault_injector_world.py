@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping
 
-import pytest
 import yaml
 
 from sim.faults.fault import FAULTS
@@ -48,7 +47,6 @@ def at_rest(world: World) -> Mapping[str, object]:
     return fault_state(make_world(world.seed))
 
 
-@pytest.mark.slow
 def test_a_fault_fires_at_its_time_and_heals_after_its_span() -> None:
     storm, _ = storm_of(planned("f1", "crash: {nodes: n2}", lasting=200 * MS))
     (fired,) = storm.fired
@@ -123,7 +121,6 @@ def test_overlapping_crashes_of_a_node_end_with_the_last() -> None:
     assert world.nodes["n2"].incarnation == 2
 
 
-@pytest.mark.slow
 def test_a_fault_without_a_target_is_skipped_and_says_why() -> None:
     storm, world = storm_of(planned("f1", "pause: {nodes: 'role:nobody'}"))
     (skipped,) = storm.skipped
@@ -172,7 +169,6 @@ def test_a_link_fault_that_fires_twice_draws_from_two_streams() -> None:
     assert rules == ((("n1", "n2"), "f1"), (("n1", "n2"), "f1.2"))
 
 
-@pytest.mark.slow
 def test_taking_a_fault_away_leaves_the_draws_of_the_others_as_they_were() -> None:
     faults = [
         planned(f"f{i}", "clock: {nodes: random:2, drift: 1%}", i * 50 * MS, lasting=20 * MS) for i in range(1, 9)
@@ -183,7 +179,6 @@ def test_taking_a_fault_away_leaves_the_draws_of_the_others_as_they_were() -> No
         assert {fired.id: fired.targets for fired in left.fired}.items() <= everything.items()
 
 
-@pytest.mark.slow
 def test_the_same_plan_gives_the_same_trace() -> None:
     faults = [
         planned("f1", "partition: {groups: [random:2, others]}", lasting=200 * MS),
@@ -194,7 +189,6 @@ def test_the_same_plan_gives_the_same_trace() -> None:
     assert len(prints) == 1
 
 
-@pytest.mark.slow
 def test_the_trace_names_whom_a_fault_hit_and_not_how_they_were_found() -> None:
     def fingerprint(nodes: str) -> str:
         return storm_of(planned("f1", f"pause: {{nodes: {nodes}}}", lasting=10 * MS))[1].trace.fingerprint()

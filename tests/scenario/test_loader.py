@@ -188,7 +188,6 @@ def test_missing_keys_are_named() -> None:
     assert any("duration: missing, expected a key 'duration'" in problem for problem in found)
 
 
-@pytest.mark.slow
 def test_ten_levels_of_aliases_are_refused_and_not_expanded() -> None:
     lines = ["a0: &a0 [x, x, x, x, x, x, x, x, x]"]
     lines += [f"a{i}: &a{i} [{', '.join([f'*a{i - 1}'] * 9)}]" for i in range(1, 11)]

@@ -43,7 +43,6 @@ def with_faults(entries: list[dict[str, object]]) -> LoadedScenario:
     return load_text(HEAD + "faults: " + json.dumps(entries))
 
 
-@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.integers(0, 10**6))
 def test_same_seed_same_plan_and_all_of_it_before_settle(seed: int) -> None:
@@ -77,7 +76,6 @@ def test_two_entries_that_say_the_same_are_two_faults() -> None:
     assert len({fault.id for fault in plan_of(twice, 1).faults}) == 2
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("text", [NEMESIS, FAULTS, NEMESIS + FAULTS], ids=["nemesis", "faults", "both"])
 @pytest.mark.parametrize("seed", [2, 3, 4])
 def test_the_written_plan_runs_to_the_same_fingerprint_as_the_seed(text: str, seed: int) -> None:
@@ -93,7 +91,6 @@ SHAPES = (
 )  # fmt: skip
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("shape", SHAPES)
 def test_every_shape_of_a_partition_is_written_with_the_names_it_cut(shape: str) -> None:
     first = run(load_text(HEAD + f"faults: [{{at: 2s, for: 3s, partition: {shape}}}]"), 6)
@@ -134,7 +131,6 @@ def test_a_nemesis_never_takes_more_nodes_away_than_it_may(seed: int, bound: obj
     assert down_at_once(plan) <= (2 if bound == "minority" else int(str(bound)))
 
 
-@pytest.mark.slow
 def test_swarm_turns_kinds_on_and_off_and_is_sometimes_calm() -> None:
     sets = [frozenset(type(f.fault).verb for f in plan_of(NEMESIS, seed).faults) for seed in range(120)]
     assert frozenset() in sets

@@ -113,7 +113,6 @@ def test_a_plan_written_out_and_loaded_is_the_same_plan(seed: int) -> None:
     assert reload(plan, seed).faults == plan.faults
 
 
-@pytest.mark.slow
 def test_a_nemesis_draws_kinds_by_weight_and_spans_within_their_range() -> None:
     faults = [fault for seed in range(30) for fault in plan_of(seed=seed, nemesis="max_down: 99").faults]
     kinds = Counter(type(fault.fault).verb for fault in faults)
@@ -164,7 +163,6 @@ def kinds_of(plan: Plan) -> frozenset[str]:
     return frozenset(type(fault.fault).verb for fault in plan.faults)
 
 
-@pytest.mark.slow
 def test_a_swarm_has_few_kinds_in_some_seeds_none_or_all_in_others() -> None:
     plans = [plan_of(seed=seed, nemesis="swarm: true, max_down: 99") for seed in range(160)]
     sets = Counter(kinds_of(plan) for plan in plans)
@@ -175,7 +173,6 @@ def test_a_swarm_has_few_kinds_in_some_seeds_none_or_all_in_others() -> None:
     assert 2 < sum(plan.notes[0].startswith("swarm: calm") for plan in plans) < 25
 
 
-@pytest.mark.slow
 def test_a_swarm_differs_in_pace_from_seed_to_seed() -> None:
     counts = [len(plan_of(seed=seed, nemesis="swarm: true, max_down: 99").faults) for seed in range(40)]
     busy = [count for count in counts if count]

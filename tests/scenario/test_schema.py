@@ -19,12 +19,10 @@ SCENARIOS = sorted(
 )
 
 
-@pytest.mark.slow
 def test_the_committed_schema_is_the_generated_one() -> None:
     assert (ROOT / "scenarios" / "schema.json").read_text() == schema_text(), "run `make schema`"
 
 
-@pytest.mark.slow
 def test_the_schema_is_a_schema() -> None:
     jsonschema.Draft202012Validator.check_schema(schema())
 

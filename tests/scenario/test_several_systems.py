@@ -54,7 +54,6 @@ def test_a_scenario_may_expect_a_violation_of_either_or_of_one(write: Write, exp
     assert run(write(expect)).as_expected
 
 
-@pytest.mark.slow
 def test_the_other_system_does_not_break_what_is_expected_of_one(write: Write) -> None:
     assert not run(write("{violates: kv/hard-state-kept}")).as_expected
 

@@ -38,7 +38,6 @@ def test_taking_one_choice_away_changes_no_other() -> None:
         assert drawn_parameters(both, seed)["kv"]["append_max"] == drawn_parameters(one, seed)["kv"]["append_max"]
 
 
-@pytest.mark.slow
 def test_what_was_chosen_is_used_printed_and_written_out() -> None:
     loaded = chosen("{kv: {snapshot_every: [0, 7]}}")
     seeds = {drawn_parameters(loaded.scenario, seed)["kv"]["snapshot_every"]: seed for seed in range(20)}

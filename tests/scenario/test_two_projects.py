@@ -107,7 +107,6 @@ def one_worker():
         yield f"dask:{cluster.scheduler_address}"
 
 
-@pytest.mark.slow
 def test_one_dask_worker_finds_the_mutants_of_each_project(one_worker, capsys):
     command = ["mutants", "twin:MODEL", "--executor", one_worker, "--seeds", "1", "--repeat", "1"]
     for name in NAMES:
@@ -126,7 +125,6 @@ def import_late(folder):
         return import_module("twin").WORD
 
 
-@pytest.mark.slow
 def test_a_sweep_that_joins_a_worker_leaves_the_running_task_its_modules(one_worker, tmp_path):
     pool = open_pool(one_worker, ("twin",))
     try:
@@ -139,7 +137,6 @@ def test_a_sweep_that_joins_a_worker_leaves_the_running_task_its_modules(one_wor
         pool.close()
 
 
-@pytest.mark.slow
 def test_under_pytest_each_test_imports_from_its_own_project():
     for name in NAMES:
         Path(name, f"test_{name}.py").write_text(

@@ -40,7 +40,6 @@ def test_what_it_did_runs_again_as_an_ordinary_list_to_the_same_fingerprint(seed
     assert again.fingerprint == first.fingerprint
 
 
-@pytest.mark.slow
 def test_it_never_takes_more_nodes_away_than_its_bound() -> None:
     loaded = load_text(TEXT.replace("kinds: {partition: 3, crash: 4", "max_down: 2\n  kinds: {crash: 9"))
     most = 0
@@ -52,7 +51,6 @@ def test_it_never_takes_more_nodes_away_than_its_bound() -> None:
     assert most == 2
 
 
-@pytest.mark.slow
 def test_faults_last_milliseconds_as_often_as_seconds() -> None:
     fired = [one for seed in range(2, 8) for one in run(load_text(TEXT), seed).fired if one.inject_ns < 2 * SECOND]
     lasted = [(one.heal_ns or 0) - one.inject_ns for one in fired]

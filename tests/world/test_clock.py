@@ -1,6 +1,5 @@
 """A node's clock drifts, jumps and stands still, and its timers with it."""
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -30,7 +29,6 @@ steps = st.lists(
 )
 
 
-@pytest.mark.slow
 @given(steps)
 def test_elapsed_never_goes_back_and_due_is_when_it_gets_there(moves: list[tuple[str, int, int]]) -> None:
     time = Time()

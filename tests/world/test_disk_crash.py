@@ -34,7 +34,6 @@ SCRIPTS: dict[str, list[Call]] = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["keep", *POWER_CUTS, "wipe"])
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_crashes_leave_every_legal_platter_and_no_other(script: str, mode: str) -> None:
@@ -59,7 +58,6 @@ calls = st.one_of(
 )
 
 
-@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(
     st.lists(calls, min_size=1, max_size=4),
@@ -78,7 +76,6 @@ def test_a_crash_at_any_moment_leaves_a_legal_platter_of_what_the_device_had_beg
     assert tuple(bench.files().items()) in legal_platters(base, begun, mode)
 
 
-@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(
     st.lists(st.tuples(calls, st.booleans()), min_size=1, max_size=6),

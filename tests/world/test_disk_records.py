@@ -67,7 +67,6 @@ def test_a_crash_during_the_first_save_leaves_nothing_or_the_record(mode: str) -
     assert seen == {None, Ballot(1)}
 
 
-@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(
     st.lists(st.tuples(st.integers(0, 600), st.integers(0, 2_000)), min_size=1, max_size=12),

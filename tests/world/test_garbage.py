@@ -29,7 +29,6 @@ def test_who_has_switched_it_off_is_obeyed() -> None:
         gc.set_threshold(*before)
 
 
-@pytest.mark.slow
 def test_the_command_flushes_a_file_that_a_model_leaves_open(tmp_path: Path) -> None:
     log, scenario = tmp_path / "log.txt", tmp_path / "logs.yaml"
     (tmp_path / "logs.py").write_text(f"""

@@ -63,7 +63,6 @@ def test_cuts_count() -> None:
     assert world.network.is_cut("a", "ear")
 
 
-@pytest.mark.slow
 @settings(max_examples=25)
 @given(st.integers(0, 2**32), st.sampled_from(["loss", "duplicate", "reorder", "latency", "corrupt", "replay"]))
 def test_a_fault_on_one_link_moves_nothing_on_another(seed: int, effect: str) -> None:

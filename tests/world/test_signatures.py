@@ -43,7 +43,6 @@ def test_a_tag_that_differs_in_one_field_is_another_tag(field: str) -> None:
     assert signatures.combine(other, b"v", shares, 1) is None
 
 
-@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(tags, tags, values, values)
 def test_equal_digests_mean_equal_tags_and_values(tag: Tag, other: Tag, value: object, another: object) -> None:

@@ -2,7 +2,6 @@
 
 from collections import Counter
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -18,7 +17,6 @@ def test_first_words_are_the_same_on_every_machine() -> None:
     assert [stream.word() for _ in range(3)] == [13581360799098707600, 17040770932903900157, 4509034663807039402]
 
 
-@pytest.mark.slow
 @given(st.integers(-(2**63), 2**63), names, names)
 def test_streams_of_different_names_differ(seed: int, one: list[str | int], other: list[str | int]) -> None:
     same = Stream(seed, *one).word() == Stream(seed, *other).word()
@@ -40,7 +38,6 @@ def test_between_stays_in_its_range(seed: int, low: int, width: int) -> None:
     assert all(low <= stream.between(low, low + width) <= low + width for _ in range(20))
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**40), st.lists(st.integers(), max_size=12), st.integers(0, 15))
 def test_sample_takes_places_and_not_values(seed: int, items: list[int], k: int) -> None:
     taken = Stream(seed, "sample").sample(items, k)

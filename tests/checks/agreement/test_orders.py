@@ -29,7 +29,6 @@ def status_of(check: ConsensusInvariant, emitted: list[Emitted]) -> str:
     return "pass"
 
 
-@pytest.mark.slow
 def test_an_ideal_broadcast_is_never_refused() -> None:
     for seed in range(SEEDS):
         emitted = random_broadcasts(seed, 120)
@@ -37,7 +36,6 @@ def test_an_ideal_broadcast_is_never_refused() -> None:
             assert status_of(check, emitted) == "pass", (seed, check.name)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS)
 def test_every_verdict_on_a_broken_run_is_that_of_the_definition(bug: str) -> None:
     found: dict[str, int] = {}

@@ -6,8 +6,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from sim import Emitted, agreement
 from sim.agreement import Decided, Proposed, WeakValidity
 from tests.checks.agreement.runs import verdict
@@ -24,14 +22,12 @@ def sweep_example(folder: Path, page: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.slow
 def test_the_bug_of_the_example_is_found(tmp_path: Path) -> None:
     result = sweep_example(tmp_path, PAGE)
     assert result.returncode == 1, result.stdout + result.stderr
     assert re.search(r"agreement.*in instance", result.stdout), result.stdout
 
 
-@pytest.mark.slow
 def test_the_repaired_example_passes(tmp_path: Path) -> None:
     result = sweep_example(tmp_path, PAGE.replace(" // 2 + 1", ""))
     assert result.returncode == 0, result.stdout + result.stderr

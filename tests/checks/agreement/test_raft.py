@@ -17,8 +17,6 @@ from sim.world.message import Emitted, Event
 from tests.campaign import size
 from tests.checks.agreement.test_groups import all_checks
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3]
 
 KINDS = (raft.BecameLeader, raft.Appended, raft.Truncated, raft.Recovered, raft.Committed, raft.Applied)

@@ -39,7 +39,6 @@ def test_every_event_can_be_said_and_encoded(kind: type[Event]) -> None:
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(event))[0] == kind.__name__
 
 
-@pytest.mark.slow
 def test_verdicts_are_equal_twice_and_under_every_hash_seed() -> None:
     texts = {
         subprocess.run(

@@ -129,7 +129,6 @@ def _fits(order: tuple[int, ...], source: int, key: object, accesses: object, cl
     return last == source
 
 
-@pytest.mark.slow
 def test_patterns_agree_with_the_definition() -> None:
     legal = 0
     for seed in range(1_500):
@@ -143,7 +142,6 @@ def test_patterns_agree_with_the_definition() -> None:
     assert 300 < legal < 1_300
 
 
-@pytest.mark.slow
 def test_a_causal_store_is_never_accused() -> None:
     for seed in range(300):
         verdict = judge_causal(causal_history(seed, 40))

@@ -193,7 +193,6 @@ def defined(told: list[Told]) -> str:
     return "unknown" if current or most < 2 else "pass"
 
 
-@pytest.mark.slow
 def test_verdicts_agree_with_looking_at_every_instant() -> None:
     counts = {"pass": 0, "fail": 0, "unknown": 0}
     for seed in range(2_000):

@@ -59,7 +59,6 @@ def defined_fate(history: History, value: object) -> str:
     return "lost" if all(op.ret < missing[-1].call for op in holding) else "stale"
 
 
-@pytest.mark.slow
 def test_fates_agree_with_their_definition() -> None:
     fates: dict[str, int] = {}
     for seed in range(3_000):

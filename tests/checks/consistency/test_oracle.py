@@ -13,8 +13,6 @@ from tests.checks.consistency.naive import broken, has_pattern, is_causal, is_we
 from tests.checks.consistency.random_histories import Mix, random_history, small_history
 from tests.checks.consistency.stores import causal_history
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.parametrize("convergent", [False, True])
 def test_a_verdict_about_causality_is_never_wrong(convergent: bool) -> None:

@@ -76,7 +76,6 @@ def test_breaking_one_does_not_break_those_that_do_not_speak_of_it(guarantee: Gu
             assert judge_session(WRONG[guarantee][0], other, monotonic_reads=True).status != "fail"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("guarantee", GUARANTEES)
 def test_a_causal_store_keeps_every_guarantee(guarantee: Guarantee) -> None:
     passed = 0

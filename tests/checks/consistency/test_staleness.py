@@ -1,7 +1,5 @@
 """How far reads are behind agrees with comparing every read with every write."""
 
-import pytest
-
 from sim.checks.check import RunRecord
 from sim.checks.consistency.accesses import INITIAL_VALUE, read_accesses
 from sim.checks.consistency.staleness import Freshness, Lag, Staleness, measure_staleness
@@ -33,7 +31,6 @@ def defined(found: History) -> list[Lag]:
     return sorted(lags, key=lambda lag: lag.op)
 
 
-@pytest.mark.slow
 def test_lags_agree_with_their_definition() -> None:
     stale = 0
     for seed in range(500):

@@ -134,7 +134,6 @@ def test_options_are_kept() -> None:
     assert agrees(PAIRS, "jepsen", independent=True, failed_cas="mismatch")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_of_a_damaged_file_it_takes_nothing_that_would_be_refused(seed: int) -> None:
     stream, taken = Stream(seed, "bulk"), 0
@@ -149,7 +148,6 @@ def operation(f: str) -> st.SearchStrategy[Said]:
     return st.tuples(pair, st.booleans() if f == "cas" else values, st.none())
 
 
-@pytest.mark.slow
 @given(histories(operation, st.sampled_from(["cas", "write", "read", "transfer"])), st.sampled_from(list(PARSERS)))
 def test_any_history_is_read_alike(history: History, name: str) -> None:
     if len(history):
@@ -170,7 +168,6 @@ def test_the_nemesis_brings_no_key() -> None:
     assert agrees(PAIRS + '{:type :info, :process :nemesis, :f :start, :value [:isolated "n1"]}\n', "jepsen")
 
 
-@pytest.mark.slow
 def test_short_cuts_for_edn_values_agree_with_the_parser() -> None:
     words = (
         "1",

@@ -111,7 +111,6 @@ def test_an_error_names_line_and_column(text: str, said: str) -> None:
     assert str(caught.value) == said
 
 
-@pytest.mark.slow
 @given(rich)
 def test_a_value_of_a_history_comes_back(value: object) -> None:
     (found,) = read(to_edn(value))
@@ -140,7 +139,6 @@ forms: st.SearchStrategy[Form] = st.recursive(
 )
 
 
-@pytest.mark.slow
 @given(forms)
 def test_a_form_comes_back(form: Form) -> None:
     assert read(to_edn(form)) == [form]

@@ -41,7 +41,6 @@ def test_an_interrupt_ends_the_workers_at_once(wait: str, tmp_path: Path) -> Non
     assert_ends_quietly(tmp_path, submit, wait, "os.killpg(0, signal.SIGINT)", "time.sleep(60)")
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="needs SIGKILL")
 def test_a_worker_may_die_in_the_middle_of_its_answer(tmp_path: Path) -> None:
     assert_ends_quietly(

@@ -20,8 +20,6 @@ from tests.checks.formats.strategies import (
     words,
 )
 
-pytestmark = pytest.mark.slow
-
 Faults = list[tuple[int, str, str]]
 faults = st.lists(st.tuples(st.integers(0, 30), st.sampled_from(["start", "stop"]), texts), max_size=3)
 integers = st.integers(0, 10**30)

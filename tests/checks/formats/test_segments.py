@@ -107,7 +107,6 @@ def test_workers_may_help_or_fail(executor: Executor, tmp_path: Path, monkeypatc
     assert_read_alike(saved(tmp_path, text), text, executor)
 
 
-@pytest.mark.slow
 def test_segments_from_another_process_are_read_alike(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(segments, "SEGMENT_BYTES", 5_000)
     with optional_workers(1) as pool:
@@ -168,7 +167,6 @@ def test_a_file_that_changes_meanwhile_is_not_pieced_together(tmp_path: Path, mo
         segments.read_segments(file, parse_and_replace, None)
 
 
-@pytest.mark.slow
 def test_workers_do_not_run_the_callers_script_again(tmp_path: Path) -> None:
     file = saved(tmp_path, json_lines("bank", 2_000))
     script = tmp_path / "script.py"

@@ -55,7 +55,6 @@ def test_a_session_goes_on_after_a_transaction_of_unknown_outcome() -> None:
     assert check_transactions(late).status == "pass"
 
 
-@pytest.mark.slow
 def test_a_verdict_is_that_of_all_orders() -> None:
     """Benchmarks try many more. Nothing about lists is missed; no alarm about registers is false."""
     seen = set()
@@ -80,7 +79,6 @@ def test_many_stale_reads_are_reported_as_a_cycle_of_two() -> None:
     assert (found.anomalies[0].name, len(found.anomalies[0].transactions)) == ("G-single-realtime", 2)
 
 
-@pytest.mark.slow
 def test_many_writers_that_all_readers_missed_need_no_edge_for_each_pair() -> None:
     lines = [*(f"x+{i}" for i in range(3_000)), *("x:" for _ in range(3_000))]
     found = check_transactions(history(*lines), SER)

@@ -19,7 +19,6 @@ def in_real_time(one: Transaction, other: Transaction) -> bool:
     return one.ret < other.call
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(4))
 def test_a_verdict_agrees_with_trying_every_serial_order(chunk: int) -> None:
     """Everything that was appended is read in the end, so nothing about the order of versions is unknown."""
@@ -49,7 +48,6 @@ def test_snapshot_isolation_shows_write_skew_and_nothing_that_it_forbids() -> No
     assert set(names) <= {"G2", "G2-session", "G2-realtime"}
 
 
-@pytest.mark.slow
 def test_no_isolation_shows_nearly_everything() -> None:
     names = names_of(Immediate, 150, 30)
     assert {"G0", "G1b", "G1c", "G-single", "G2", "internal"} <= set(names)
@@ -71,7 +69,6 @@ def test_components_are_those_of_a_library() -> None:
         assert sorted(cyclic_components(edges, count)) == expected
 
 
-@pytest.mark.slow
 def test_every_cycle_that_is_told_closes() -> None:
     for seed in range(200):
         for one in check_transactions(run(Immediate(), seed, 20, clients=4, keys=3)).anomalies:
@@ -90,7 +87,6 @@ def test_every_cycle_that_is_told_closes() -> None:
                 assert "rw" not in kinds
 
 
-@pytest.mark.slow
 def test_nothing_depends_on_the_hash_seed() -> None:
     code = (
         "from tests.checks.transactions.stores import *\n"

@@ -48,7 +48,6 @@ def appends(one: Transaction) -> tuple[Step, ...]:
     return tuple(step for step in one.steps if step[0] == "append")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(4))
 def test_a_verdict_agrees_with_trying_all_that_may_have_happened(chunk: int) -> None:
     legal = 0

@@ -32,7 +32,6 @@ def test_one_transaction_may_append_floats_and_booleans(tmp_path: Path, elements
     assert verdict(tmp_path, [("ok", appends), ("ok", [["r", "x", elements[::-1]]])])[0] == "fail"
 
 
-@pytest.mark.slow
 def test_registers_with_repeated_values_raise_no_false_alarm(tmp_path: Path) -> None:
     for seed in range(600):
         random = Random(seed)

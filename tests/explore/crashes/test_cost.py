@@ -10,7 +10,7 @@ import pytest
 
 from tests.programs.linux.running import needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SAVE = "echo new > t && sync t && mv t value && sync . && echo saved"
 UNSAFE = ("echo new > t; mv t value; echo saved", "sh check.sh", "echo old > value")

@@ -13,7 +13,7 @@ import pytest
 from sim.explore.crashes.result import CrashResult
 from tests.programs.linux.running import needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 REDO = """set -e
 apply() { echo new 1<> table; sync table; }

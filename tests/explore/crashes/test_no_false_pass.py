@@ -6,7 +6,7 @@ import pytest
 
 from tests.programs.linux.running import compile_c, needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 VALUE = ("./stores check", "./stores setup")
 LOG = ("[ $(tr -cd x < log | wc -c) -ge $(wc -l) ]", "touch log")

@@ -96,7 +96,6 @@ class StoppingThenCheating(Quiet):
         time.time()
 
 
-@pytest.mark.slow
 def test_breakpoint_stops_in_pdb_and_under_pytest(tmp_path: Path) -> None:
     (tmp_path / "test_stop.py").write_text(
         f"import pytest, sim\nfrom {__name__} import *\n"
@@ -116,7 +115,6 @@ def test_breakpoint_stops_in_pdb_and_under_pytest(tmp_path: Path) -> None:
     assert "self.ticked = True" in done.stdout
 
 
-@pytest.mark.slow
 def test_the_debugger_runs_a_handler_again_in_pdb(capsys: Out, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("sys.stdin", io.StringIO("when lease_until\npdb\np grant\nquit\nprint 6 * 7\n"))
     assert main(["debug", LEASE, "--seed", str(SEED)]) == 0
@@ -167,7 +165,6 @@ def test_a_failed_assert_is_explained_and_debugged(tmp_path: Path, capsys: Out) 
     assert (found["node"], found["t_ns"], found["state"]["n2"]) == ("n2", 41 * MS, {"highest": 2})
 
 
-@pytest.mark.slow
 def test_explain_names_the_late_message_and_the_line() -> None:
     trail = sim.explain(LEASE, SEED).state
     assert trail is not None
@@ -177,7 +174,6 @@ def test_explain_names_the_late_message_and_the_line() -> None:
     assert last.changes[0].line.endswith("self.lease_until = self.monotonic() + LEASE")
 
 
-@pytest.mark.slow
 def test_explain_shows_what_a_restart_forgot() -> None:
     loaded = sim.load("scenarios/known_bugs/forgets-vote.yaml", ("stop=violation",))
     trail = explain_module.explain(loaded, 69, check="hard-state-kept", budget=ShrinkBudget(1, 1)).state

@@ -14,8 +14,6 @@ from sim.cli import main
 from sim.scenario.loader import load_text
 from tests.programs.linux.running import compile_c, needs_linux
 
-pytestmark = pytest.mark.slow
-
 Out = pytest.CaptureFixture[str]
 
 THREADS = """

@@ -24,7 +24,6 @@ from tests.explore.debugger.stage import LEASE, SEED, Note, lease, scenario_of
 Out = pytest.CaptureFixture[str]
 
 
-@pytest.mark.slow
 def test_the_page_shows_what_its_sessions_print_and_reaches_the_wrong_line() -> None:
     page = debugging.PAGE.read_text()
     assert debugging.walked() == page, "run `python -m tests.pages`"
@@ -34,7 +33,6 @@ def test_the_page_shows_what_its_sessions_print_and_reaches_the_wrong_line() -> 
     assert first.endswith("all checks pass\n")
 
 
-@pytest.mark.slow
 def test_the_python_of_the_page_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     plt = pytest.importorskip("matplotlib.pyplot")
     monkeypatch.chdir(debugging.ROOT)
@@ -46,7 +44,6 @@ def test_the_python_of_the_page_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     assert leases["value"].is_monotonic_increasing  # type: ignore[index]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", [LEASE, "scenarios/known_bugs/forgets-vote.yaml"])
 def test_a_watched_run_has_the_fingerprint_of_an_unwatched_one(path: str) -> None:
     loaded = sim.load(path, ("duration=2s", "settle=500ms"))
@@ -226,7 +223,6 @@ def test_one_of_several_like_messages_is_dropped(index: int) -> None:
     assert session.evaluate("n2.seen") == order[:index] + order[index + 1 :]
 
 
-@pytest.mark.slow
 def test_a_saved_run_is_debugged_as_json(tmp_path: Path, capsys: Out) -> None:
     main(["run", LEASE, "--seed", str(SEED), "--save", str(tmp_path)])
     assert f"  Debug      sim debug {LEASE} --seed {SEED}\n" in capsys.readouterr().out

@@ -16,7 +16,7 @@ from sim.explore.debugger.timeline import Position, Timeline
 from sim.scenario.loader import load
 from tests.programs.linux.running import compile_c, needs_linux
 
-pytestmark = [needs_linux, pytest.mark.slow]
+pytestmark = needs_linux
 
 COUNTER = """
 int main(void) {

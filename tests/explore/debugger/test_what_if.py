@@ -23,7 +23,6 @@ def until(timeline: Timeline, t_ns: int) -> list[str]:
     ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["drop", "delay", "crash", "seed"])
 def test_the_past_stays_and_the_written_scenario_gives_the_changed_run(kind: str) -> None:
     session = Session(Timeline(sim.load(LEASE, (NEMESIS, "faults=[]")), 2))
@@ -58,7 +57,6 @@ def test_reseeding_alone_changes_only_the_future_and_each_seed_differently() -> 
     assert sim.run(sim.load(LEASE, ("reseed=[{at: 2s, seed: 1}]",)), SEED).fingerprint == lease().fingerprint
 
 
-@pytest.mark.slow
 def test_a_new_future_keeps_to_max_down() -> None:
     branch = Branch.of(sim.load(LEASE, (NEMESIS, "faults=[]")), 2)
     for seed in range(12):
@@ -69,7 +67,6 @@ def test_a_new_future_keeps_to_max_down() -> None:
             assert first.heal_ns <= second.inject_ns or first.targets == second.targets
 
 
-@pytest.mark.slow
 def test_futures_fail_once_the_wrong_answer_is_given_and_rarely_from_the_start() -> None:
     first, last = sim.run(LEASE, SEED).futures(seeds=8, times=["0s", "1.7s"]).points
     assert first.failed <= 2
@@ -91,7 +88,6 @@ class Sender(Actor):
         self.seen.append(message.number)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [

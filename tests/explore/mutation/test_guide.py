@@ -11,7 +11,6 @@ from tests.explore.mutation.guide import PAGE, section, walked
 _SECONDS = re.compile(r" *\d+\.\d\d?s?\b")
 
 
-@pytest.mark.slow
 def test_the_page_finds_an_unguarded_line_and_the_check_that_guards_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

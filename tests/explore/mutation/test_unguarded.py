@@ -143,7 +143,6 @@ def measured(model: str, plan: MutationOptions, executor: str = "serial") -> Mut
     return run_mutation_test(model, scenarios_of(model, ()), plan, executor, (str(Path.cwd()),))
 
 
-@pytest.mark.slow
 def test_a_change_is_found_or_guarded_by_nothing_or_not_reached(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -202,7 +201,6 @@ def test_a_change_runs_as_if_the_file_were_edited(tmp_path: Path, monkeypatch: p
     assert first == again == run(load("edited_counter.yaml"), 3).fingerprint != unchanged
 
 
-@pytest.mark.slow
 def test_a_generated_change_of_a_package_is_found_as_the_planted_bug_is(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     raft, loaded = find_model("raft"), sys.modules["models.raft.protocol.storage.hard_state"]
@@ -221,7 +219,6 @@ def test_a_generated_change_of_a_package_is_found_as_the_planted_bug_is(monkeypa
     assert find_model("raft") is raft
 
 
-@pytest.mark.slow
 def test_who_computes_and_how_often_it_is_interrupted_makes_no_difference(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -245,7 +242,6 @@ def test_who_computes_and_how_often_it_is_interrupted_makes_no_difference(
         ]
 
 
-@pytest.mark.slow
 def test_a_change_that_never_ends_is_stopped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     model = counter(tmp_path, "endless_counter", monkeypatch)
     file = tmp_path / "endless_counter.py"
@@ -268,7 +264,6 @@ def test_a_module_that_is_replaced_may_fail_to_load() -> None:
     assert sys.modules["models.raft.protocol.storage.hard_state"] is before["models.raft.protocol.storage.hard_state"]
 
 
-@pytest.mark.slow
 def test_the_command_prints_json_of_its_schema_and_a_page_of_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from tests.programs.linux.running import needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 PROGRAMS = """
 import os, sqlite3, ssl

@@ -10,7 +10,7 @@ from sim.explore.steps.result import StepTest
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 
 def search(project, mistake, *faults, overrides=()):

@@ -16,7 +16,7 @@ from sim.explore.steps.result import StepTest
 from sim.scenario.loader import load_text
 from tests.programs.linux.running import needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 ROOT = Path(__file__).parents[3]
 IN_PLACE = "systems.store.parameters.environment.MISTAKE=in-place"

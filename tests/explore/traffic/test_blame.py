@@ -1,7 +1,5 @@
 """`sim explain` shows the fault that a failure needs, and no fault that it has found unnecessary."""
 
-import pytest
-
 import sim
 from reports.console import console
 from reports.explanations import show_explanation
@@ -14,7 +12,7 @@ from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import project, system
 
 __all__ = ["project"]
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SERVICE = """
     import time

@@ -15,7 +15,7 @@ from sim.execution.running import Running
 from tests.programs.linux.running import needs_linux
 from tests.reports.page.browser import browsing, needs_browser
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 Out = pytest.CaptureFixture[str]
 
 FILES = {

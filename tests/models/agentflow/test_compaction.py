@@ -2,12 +2,8 @@
 
 from pathlib import Path
 
-import pytest
-
 from sim import load
 from sim.execution.running import Running
-
-pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 

@@ -79,7 +79,6 @@ def test_a_calm_run_comes_to_its_end(kind: str) -> None:
     assert isinstance(calm(kind).end, h.Compensated if kind == "failing-trip" else h.Completed)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["lose-unsynced", "torn", "keep"])
 @pytest.mark.parametrize("node", ["n1", "n2", "n3"], ids=["store", "decider", "worker"])
 @pytest.mark.parametrize("kind", ["chain", "trip"])

@@ -19,8 +19,6 @@ from models.agents.protocol.gateway import Gateway, Purchase
 from models.agents.protocol.supervisor import Supervisor
 from sim.scenario.errors import ScenarioErrors
 
-pytestmark = pytest.mark.slow
-
 SCENARIOS = Path(__file__).parents[3] / "scenarios" / "agents"
 TEAM = "systems.team.parameters"
 

@@ -47,7 +47,6 @@ def test_a_selective_liar_may_keep_back_certificates_only() -> None:
     assert not kinds & {"PbSend", "PbShare", "Toss"}
 
 
-@pytest.mark.slow
 def test_random_schedules_find_an_agreement_that_forgets_earlier_views() -> None:
     late = '{"at": "0s", "schedule": {"own": {"name": "bft/late-multicasts"}}}'
     isolating = '{"at": "0s", "schedule": {"own": {"name": "bft/decided-isolating"}}}'

@@ -21,7 +21,6 @@ SHARE = size(12, soak=4)
 """Each protocol is tried in one cell of so many."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", sorted(PROTOCOLS))
 def test_at_most_f_corrupt_raise_no_alarm(protocol: str) -> None:
     for place, (behaviour, scheduler) in enumerate(CELLS):
@@ -37,7 +36,6 @@ def test_at_most_f_corrupt_raise_no_alarm(protocol: str) -> None:
         )
 
 
-@pytest.mark.slow
 def test_a_party_that_hears_the_order_before_the_values_shows_votes_that_come_too_early() -> None:
     for seed in range(1, 13):
         told = text(4, 1, "protocol: ckps", "denies", "uneven")
@@ -65,7 +63,6 @@ def test_f_plus_one_corrupt_break_every_protocol(protocol: str) -> None:
     pytest.fail(f"{invariant} held in 12 seeds")
 
 
-@pytest.mark.slow
 def test_the_splitter_holds_mmr14_for_as_long_as_it_runs_and_the_others_for_a_few_rounds() -> None:
     def rounds(protocol: str) -> tuple[int, bool]:
         attack = (
@@ -123,7 +120,6 @@ def test_bad_input_is_one_clear_message(override: str, said: str) -> None:
         load("scenarios/bft/pmvba-calm.yaml", (override,))
 
 
-@pytest.mark.slow
 def test_a_log_with_crashes_comes_back_and_is_linearizable() -> None:
     overrides = ("systems.abc.parameters.durable=true", "systems.abc.parameters.reliable=true")
     faults = 'faults=[{"at": "1s", "for": "300ms", "crash": {"nodes": "n2", "disk": "torn"}}]'
@@ -159,7 +155,6 @@ def outputs_of_round_1(protocol: str, side: int, seed: int, schedule: str) -> se
 SPLIT = '"sees": "all", "own": {"name": "bft/coin-aware-splitter"}'
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["bca", "mmr14conf"])
 def test_what_a_round_gives_does_not_hang_on_its_coin(protocol: str) -> None:
     for seed in range(1, 9):
@@ -168,7 +163,6 @@ def test_what_a_round_gives_does_not_hang_on_its_coin(protocol: str) -> None:
             assert len(both[0] | both[1]) <= 1, (seed, schedule)
 
 
-@pytest.mark.slow
 def test_what_a_round_of_mmr14_gives_hangs_on_its_coin() -> None:
     assert [outputs_of_round_1("mmr14", side, 1, SPLIT) for side in (0, 1)] == [{1}, {0}]
 
@@ -182,7 +176,6 @@ def test_nothing_of_a_party_but_its_links_uses_a_timer() -> None:
     assert found == {"link.py", "cpu_queue.py"} | outside  # The CPU queue only adds delay.
 
 
-@pytest.mark.slow
 def test_a_party_that_begins_last_tosses_with_those_who_tossed_before() -> None:
     loaded = load("scenarios/bft/swarm.yaml", ("systems.abc.parameters.protocol=smvba",))
     assert run(loaded, 216).failed == (), "a liar told all others of its broadcast, and they had tossed already"

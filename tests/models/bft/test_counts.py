@@ -9,7 +9,6 @@ SIZES = (4, 7, 10, 13)
 CASES = [(name, n) for name in FORMULAS for n in SIZES] + [(name, 31) for name in ("ckps", "vaba", "smvba", "pmvba")]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "n"), CASES)
 def test_the_good_case_costs_what_the_table_says(name: str, n: int) -> None:
     form = "multisig" if n == 7 else "threshold"

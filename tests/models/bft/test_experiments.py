@@ -23,7 +23,6 @@ SILENT = "{at: 0s, byzantine: {nodes: n4, silent: {}}}"
 PREDICTABLE = "{at: 0s, coin: {predictable: true}}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("n", [4, 7][: size(1, soak=2)])
 @pytest.mark.parametrize("power", ["and own votes", "and own proof"])
 def test_one_candidate_takes_f_plus_2_over_2_agreements(power: str, n: int) -> None:
@@ -33,14 +32,12 @@ def test_one_candidate_takes_f_plus_2_over_2_agreements(power: str, n: int) -> N
     assert found.half_width < 0.5
 
 
-@pytest.mark.slow
 def test_who_holds_proposals_only_gains_next_to_nothing() -> None:
     own, faults, _ = SCHEDULER_POWERS["proposals"]
     found = Interval.of([play("pmvba", faults, 7, seed, own_proof=own).iterations for seed in range(1, 31)])
     assert found.middle < 1.3
 
 
-@pytest.mark.slow
 def test_messages_grow_with_the_square_in_fair_runs_and_faster_against_one_candidate() -> None:
     def grows(faults: str) -> Interval:
         return exponent(
@@ -65,7 +62,6 @@ def test_an_interval_gets_narrower_with_the_root_of_the_number() -> None:
     assert 2.0 not in few
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "own"), [("bca", "foreseen"), ("mmr14conf", "foreseen"), ("mmr14", "coin-aware")])
 def test_a_predictable_coin_holds_every_binary_agreement_undecided(protocol: str, own: str) -> None:
     attack = f"{{at: 0s, schedule: {{sees: all, own: {{name: bft/{own}-splitter}}}}}}"
@@ -75,7 +71,6 @@ def test_a_predictable_coin_holds_every_binary_agreement_undecided(protocol: str
     assert not found.decided
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("n", [4, 7])
 def test_the_same_schedule_fails_if_it_only_guesses_the_coin(n: int) -> None:
     corrupt = "n4" if n == 4 else "n2, n4"
@@ -111,7 +106,6 @@ def test_cryptography_that_takes_time_changes_when_and_not_what() -> None:
     assert listed.latency_ns > measure(4, {"protocol": "smvba", "verify": "1ms"}).latency_ns
 
 
-@pytest.mark.slow
 def test_the_figure_is_drawn_twice_the_same(tmp_path: Path) -> None:
     found = cells(1, (4,))
     for name in ("first.svg", "second.svg"):
@@ -139,7 +133,6 @@ def test_a_wrong_command_is_one_clear_line(words: list[str], said: str, capsys: 
     assert shown.count("\n") == 1
 
 
-@pytest.mark.slow
 def test_measuring_loads_no_plotting_library() -> None:
     code = "import benchmarks.agreement.__main__, sys; assert 'matplotlib' not in sys.modules"
     subprocess.run([sys.executable, "-c", code], check=True)

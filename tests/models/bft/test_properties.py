@@ -2,7 +2,6 @@
 
 from typing import Any
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -93,7 +92,6 @@ def deliver_one(stage: Stage, pick: int) -> None:
         stage._go()
 
 
-@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(st.sampled_from(sorted(WORDS)), steps, st.data())
 def test_no_schedule_and_no_words_make_the_honest_disagree(

@@ -43,7 +43,6 @@ def test_only_a_byzantine_message_may_be_dropped_for_its_instance(dropped: Dropp
     assert judge(check, [Emitted(0, "n1", 0, 0, dropped)], record).status == status
 
 
-@pytest.mark.slow
 def test_a_busy_party_journals_inputs_in_the_order_in_which_it_handles_them() -> None:
     faults = "faults=[{at: 250ms, for: 1ms, crash: {nodes: servers}}]"
     overrides = ("systems.abc.parameters.verify=1ms", "systems.abc.parameters.spread=200ms", faults)
@@ -51,12 +50,10 @@ def test_a_busy_party_journals_inputs_in_the_order_in_which_it_handles_them() ->
     assert [run(loaded, seed).verdict for seed in (1, 2)] == ["pass", "pass"]
 
 
-@pytest.mark.slow
 def test_a_busy_party_journals_commands_in_the_order_in_which_it_handles_them() -> None:
     assert run(load("scenarios/bft/swarm-recovery.yaml"), 40).verdict == "pass"
 
 
-@pytest.mark.slow
 def test_a_party_catches_up_on_a_whole_window_of_buffered_epochs() -> None:
     assert run(load("scenarios/bft/swarm-lag.yaml"), 1_000_001).verdict == "pass"
 

@@ -64,7 +64,6 @@ def test_bits_of_the_good_case_are_those_of_the_formula(
     assert measured.size.bits(1000) == plain + 1000 * measured.size.values
 
 
-@pytest.mark.slow
 def test_lists_of_signatures_cost_a_factor_n_more() -> None:
     def tokens(n: int, form: str) -> int:
         return measure(n, {"protocol": "vaba", "certificates": form}).size.tokens

@@ -51,7 +51,6 @@ def test_without_a_crash_the_workload_ends_in_a_refund() -> None:
     assert len(moments("n2", TransactionCommitted)) > 8
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("disk", ["torn", "keep"])
 @pytest.mark.parametrize(("node", "kind"), [("n2", TransactionCommitted), ("n3", IntentState), ("n4", OrderAnnounced)])
 def test_a_crash_at_any_record_loses_nothing_and_does_nothing_twice(node: str, kind: type, disk: str) -> None:
@@ -76,7 +75,6 @@ CUT = st.tuples(
 )
 
 
-@pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(st.lists(CRASH, max_size=3), st.lists(CUT, max_size=2))
 def test_any_crashes_and_cuts_at_any_time_do_nothing_twice(

@@ -56,7 +56,6 @@ def test_a_stale_signature_is_excused_only_if_the_clocks_differ(site_offset: int
     assert check.conclude(RunRecord(History(()), 0, 9 * SECOND, 0, ("n2", "n3"), ())).status == status
 
 
-@pytest.mark.slow
 def test_a_restarted_client_uses_new_request_ids() -> None:
     crashes = "faults=[{every: 4s, for: 50ms, crash: {nodes: clients}}]"
     assert not shipped("calm", 1, "duration=35s", "checks=[]", crashes).failed

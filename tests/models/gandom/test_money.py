@@ -1,7 +1,5 @@
 """Money: charges are counted where cards are charged, and every cent is somewhere."""
 
-import pytest
-
 from models.gandom.events import Charged, KeyReplayed, OrderPlaced, OrderState, PaidLate, PaymentRecorded, RefundPaid
 from models.gandom.protocol.domain.order import LEGAL_TRANSITIONS, PAID_STATES
 from models.gandom.protocol.site.base import OrderBook
@@ -19,7 +17,6 @@ def test_an_order_is_charged_once_and_served() -> None:
     assert list(states(found).values()) == ["READY"]
 
 
-@pytest.mark.slow
 def test_the_books_of_a_calm_day_are_these() -> None:
     found = shipped("calm")
     (books,) = (one.detail for one in found.checks if one.check == "cents-conserved")
@@ -53,7 +50,6 @@ def test_a_declined_card_leaves_nothing_behind() -> None:
     assert list(states(found).values()) == ["EXPIRED"]
 
 
-@pytest.mark.slow
 def test_money_behind_a_500_is_found_and_not_charged_again() -> None:
     for seed in range(1, 7):
         found = written([BUY], parameters="admins: 1, scanners: 0, expiry: 10s, poll: 3s, errors_500: 100%", seed=seed)
@@ -61,7 +57,6 @@ def test_money_behind_a_500_is_found_and_not_charged_again() -> None:
         assert len(told(found, Charged)) == 1
 
 
-@pytest.mark.slow
 def test_after_25_hours_of_silence_the_shop_looks_before_it_charges() -> None:
     found = shipped("provider-down-25h")
     assert found.as_expected, problems(found)
@@ -80,7 +75,6 @@ def test_a_rejected_order_is_paid_back_in_full_and_its_bread_is_sold_again() -> 
     assert list(states(found).values()) == ["REFUNDED", "PAID"]
 
 
-@pytest.mark.slow
 def test_receipts_and_charges_are_one_for_one() -> None:
     found = shipped("webhook-storm")
     assert {one.intent for one in told(found, PaymentRecorded)} == {one.intent for one in told(found, Charged)}
@@ -98,7 +92,6 @@ def test_states_that_nothing_follows_are_for_ever() -> None:
     }
 
 
-@pytest.mark.slow
 def test_every_order_that_keeps_its_money_was_paid() -> None:
     found = shipped("calm")
     paid = {one.order for one in told(found, OrderState) if one.after == "PAID"}

@@ -25,7 +25,6 @@ from tests.campaign import size, soak_only
 from tests.models.gandom.stage import emitted, problems, scenario, shipped, told, written
 
 
-@pytest.mark.slow
 def test_every_tab_rings_once_for_every_order_through_reloads() -> None:
     found = shipped("admin-reload")
     orders = {one.order for one in told(found, FeedAppended) if one.what == "placed"}
@@ -43,7 +42,6 @@ def test_a_wiped_tab_begins_another_life_at_the_oldest_open_order() -> None:
     assert len(lives) == 2 or len(told(found, OrderAnnounced)) == 4
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["double-scan", "offline-scanner"])
 def test_what_is_received_is_what_really_arrived(name: str) -> None:
     found = shipped(name)
@@ -58,7 +56,6 @@ def test_what_is_received_is_what_really_arrived(name: str) -> None:
     }
 
 
-@pytest.mark.slow
 def test_bad_lines_of_a_file_wait_for_a_person_once() -> None:
     found = shipped("import-twice")
     items = [one.item for one in told(found, ReviewRequested)]
@@ -102,7 +99,6 @@ def test_money_must_be_whole_and_positive() -> None:
         Settings(prices=(0,))
 
 
-@pytest.mark.slow
 def test_central_stock_turns_customers_away_while_it_is_cut_and_escrow_does_not() -> None:
     central = measure(emitted(shipped("central-mode")))
     escrow = measure(emitted(shipped("central-mode", 1, "systems.bakery.parameters.stock=escrow", "checks=[]")))
@@ -121,7 +117,6 @@ def test_the_metrics_of_a_calm_day_agree_with_what_was_told() -> None:
     assert min(value for _, value in metrics.under_way) >= 0
 
 
-@pytest.mark.slow
 def test_the_picture_shows_what_was_sold_twice() -> None:
     matplotlib = pytest.importorskip("matplotlib")
     matplotlib.use("Agg")

@@ -14,7 +14,6 @@ PAGE = (ROOT / "docs/models/gandom.md").read_text()
 WALL = re.compile(r"[0-9]+\.[0-9]+s wall")
 
 
-@pytest.mark.slow
 def test_the_command_prints_what_the_page_shows(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

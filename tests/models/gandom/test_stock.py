@@ -49,7 +49,6 @@ def folded(log: dict[str, list[Movement]], order: list[str]) -> Ledger:
     return ledger
 
 
-@pytest.mark.slow
 @given(logs(), st.lists(st.sampled_from(SITES), max_size=30), st.lists(st.sampled_from(SITES), max_size=30))
 def test_the_sums_do_not_depend_on_the_order_of_arrival(
     log: dict[str, list[Movement]], one: list[str], other: list[str]
@@ -63,7 +62,6 @@ def test_the_sums_do_not_depend_on_the_order_of_arrival(
     assert first.vector == second.vector
 
 
-@pytest.mark.slow
 @given(logs(), st.lists(st.sampled_from(SITES), max_size=30))
 def test_rights_of_all_sites_are_the_stock_that_is_free_to_sell(
     log: dict[str, list[Movement]], order: list[str]
@@ -73,7 +71,6 @@ def test_rights_of_all_sites_are_the_stock_that_is_free_to_sell(
         assert sum(of_site.get(sku, 0) for of_site in ledger.rights_by_site.values()) == ledger.free_stock.get(sku, 0)
 
 
-@pytest.mark.slow
 @given(logs(), st.lists(st.sampled_from(SITES), max_size=30), st.integers(0, 20))
 def test_what_a_peer_lacks_makes_it_equal(log: dict[str, list[Movement]], order: list[str], share: int) -> None:
     whole, behind = folded(log, order), Ledger(SITES)
@@ -88,7 +85,6 @@ def test_what_a_peer_lacks_makes_it_equal(log: dict[str, list[Movement]], order:
     )
 
 
-@pytest.mark.slow
 @given(logs(), st.lists(st.sampled_from(SITES), max_size=30))
 def test_the_fold_of_the_checks_agrees_with_the_ledger(log: dict[str, list[Movement]], order: list[str]) -> None:
     ledger, fold = folded(log, order), GlobalLedger()
@@ -113,7 +109,6 @@ def test_a_movement_with_another_content_is_a_contradiction() -> None:
     assert "entry 1 of n1" in fold.inconsistency
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 1 + size(2, soak=5)))
 def test_escrow_keeps_the_promise_that_a_merged_counter_breaks_on_the_same_seeds(seed: int) -> None:
     assert problems(shipped("last-loaf", seed)) == []
@@ -121,7 +116,6 @@ def test_escrow_keeps_the_promise_that_a_merged_counter_breaks_on_the_same_seeds
     assert broken & {"no-oversell", "rights-sum"}
 
 
-@pytest.mark.slow
 def test_a_merged_counter_sells_what_is_not_there() -> None:
     broken = {one.check for seed in (1, 2, 3) for one in shipped("mutants/pn-counter", seed).failed}
     assert "no-oversell" in broken
@@ -135,7 +129,6 @@ def test_a_site_without_rights_asks_and_only_the_donor_writes() -> None:
     assert {(one.site, one.serial) for one in moves} == {(one.source, one.serial) for one in told(found, Transferred)}
 
 
-@pytest.mark.slow
 def test_all_sites_end_with_the_same_stock() -> None:
     found = shipped("mutants/lossy-sync", 1, "systems.bakery.mutant=", "expect=pass")
     last = {one.site: one for one in told(found, TotalsReported)}

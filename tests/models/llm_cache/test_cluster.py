@@ -43,13 +43,11 @@ def test_no_invariant_is_broken_under_faults(name: str) -> None:
     assert ran(name, seed=2).failed == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2, 2 + size(1, soak=10)))
 def test_the_swarm_finds_nothing(seed: int) -> None:
     assert ran("swarm", seed=seed).failed == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("policy", POLICIES)
 def test_every_policy_keeps_every_invariant(policy: str) -> None:
     assert ran("policies", P + f"policy={policy}", "duration=12s", "settle=0s", seed=3).failed == ()
@@ -63,7 +61,6 @@ def test_memory_that_keeps_nothing_gives_the_same_answers() -> None:
     assert len(warm) > 3
 
 
-@pytest.mark.slow
 def test_one_engine_makes_all_policies_equal() -> None:
     one = ("systems.llm.nodes=2", P + "routers=1", *CALM)
     found = [[(op.arg, op.ret_ns) for op in ran("calm", *one, P + f"policy={policy}").history] for policy in POLICIES]
@@ -90,7 +87,6 @@ def reused_share(policy: str, seeds: int) -> float:
     return reused / prompt
 
 
-@pytest.mark.slow
 def test_conversations_that_stay_reuse_what_the_closed_form_says() -> None:
     """Sum of S + (t - 1) U over sum of S + t U is 0.846; tokens beside the blocks move it a little."""
     assert abs(reused_share("prefix", 1) - 0.846) < 0.01

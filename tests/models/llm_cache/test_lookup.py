@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from types import SimpleNamespace
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -81,7 +80,6 @@ def _text(block: Block | None) -> tuple[bytes, ...]:
     return () if block is None else (*_text(block.parent), block.tokens)
 
 
-@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(TEXTS, st.integers(6, 20))
 def test_hash_and_radix_give_the_same_blocks_on_every_trace(texts: list[list[int]], total: int) -> None:
@@ -104,7 +102,6 @@ def test_what_a_smaller_memory_holds_a_larger_one_holds_too(texts: list[list[int
     assert small.hits <= large.hits
 
 
-@pytest.mark.slow
 @settings(max_examples=50, deadline=None)
 @given(TEXTS, st.integers(5, 20))
 def test_the_pool_hits_what_stack_distances_say_and_never_more_than_the_optimum(

@@ -1,12 +1,9 @@
 """The figures and landmarks that a run reports describe what happened in it."""
 
-import pytest
-
 from reports import frames
 from tests.models.llm_cache.test_cluster import P, ran
 
 
-@pytest.mark.slow
 def test_a_new_epoch_with_the_same_version_is_not_a_rollout() -> None:
     faults = (
         "faults=[{at: 1s, for: 2s, clock: {nodes: n3, jump: 1h}}, {at: 2s, for: 100ms, crash: {nodes: n3}},"
@@ -28,7 +25,6 @@ def test_without_a_feed_a_router_expects_hits_only_from_earlier_prompts() -> Non
     assert max(expected_blocks) > 0
 
 
-@pytest.mark.slow
 def test_the_queue_time_of_a_preempted_request_excludes_its_running_time() -> None:
     result = ran("decode-overflow")
     queued, admitted = (frames.events(result, kind).groupby("attempt")["t_s"].sum() for kind in ("Queued", "Admitted"))

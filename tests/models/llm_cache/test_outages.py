@@ -66,7 +66,6 @@ def test_a_client_asks_again_if_another_version_began_after_it_had_asked() -> No
     assert not begun().has_version_conflict(asked, Answer("r", "DONE", "", bytes(16), 1))
 
 
-@pytest.mark.slow
 def test_a_request_is_not_retried_on_the_engine_that_has_begun_to_drain() -> None:
     changes = ("systems.llm.parameters.attempts_max=2", "network.latency=1ms..5ms")
     scenario = load(SCENARIOS / "rollout-before-the-first-token.yaml", changes)

@@ -13,7 +13,6 @@ from sim import load, run
 from tests.models.llm_cache.test_cluster import ROOT, ran
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("component", "method", "check"),
     [

@@ -29,7 +29,6 @@ BUGS: list[tuple[type, str, Callable[..., Any], str, str]] = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("owner", "method", "bug", "swarm", "failure"), BUGS, ids=[bug[-1] for bug in BUGS])
 def test_a_swarm_finds_the_broken_step(
     owner: type, method: str, bug: Callable[..., Any], swarm: str, failure: str, monkeypatch: pytest.MonkeyPatch

@@ -10,8 +10,6 @@ from sim import MS, SECOND
 from sim.execution.running import run
 from sim.scenario.loader import load
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3] / "scenarios/llm_cache"
 P = "systems.llm.parameters."
 

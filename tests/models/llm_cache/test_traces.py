@@ -76,7 +76,6 @@ def test_routers_alone_serve_nobody() -> None:
     assert "2 nodes leave 0 engines beside 2 routers" in str(error.value)
 
 
-@pytest.mark.slow
 def test_a_trace_is_replayed_with_its_lengths_and_times() -> None:
     more = (
         P + "traffic.arrivals=trace",

@@ -109,7 +109,6 @@ class Writer(Actor):
         self.timer(self.write).reset(1_000_000)
 
 
-@pytest.mark.slow
 def test_what_was_told_survives_every_crash() -> None:
     from sim.execution.running import Running
     from sim.scenario.loader import load_text

@@ -39,7 +39,6 @@ def test_what_is_no_policy_is_refused(fields: dict[str, int]) -> None:
         RetryPolicy(**fields)
 
 
-@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3 * SECOND), st.booleans()), max_size=60), st.integers(0, 1_000_000))
 def test_no_window_has_more_retries_than_the_budget(steps: list[tuple[int, bool]], share: int) -> None:
     budget, now = RetryBudget(share, window=10 * SECOND, spare=1), 0

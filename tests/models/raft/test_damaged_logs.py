@@ -105,7 +105,6 @@ def assert_recovers(state: State, snapshot: EntryId, committed: int, *histories:
     assert (again.last, again.faulty, again.indices_without_marks()) == (log.last, {}, ())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("snapshot", SNAPSHOTS)
 def test_correct_copies_repair_any_damage_wherever_a_crash_interrupts(snapshot: int) -> None:
     for log, disk in recovered_logs(snapshot):
@@ -125,7 +124,6 @@ def test_a_copy_from_another_history_repairs_nothing(snapshot: int) -> None:
         assert disk.files == before
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("installed", SNAPSHOTS[1:])
 def test_a_snapshot_that_ends_among_lost_entries_keeps_the_later_ones(installed: int) -> None:
     snapshot = id_of(OLD, installed)
@@ -148,7 +146,6 @@ def test_an_entry_that_is_appended_before_the_repair_survives_it(snapshot: int) 
         assert_recovers(tuple(disk.files.items()), id_of(OLD, snapshot), LAST + 1, LONGER)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("snapshot", "conflict"), [(s, c) for s in SNAPSHOTS for c in range(s + 1, LAST + 1)])
 def test_a_conflict_never_removes_the_entries_before_it(snapshot: int, conflict: int) -> None:
     new, states = diverging_at(conflict), dict[State, None]()
@@ -162,7 +159,6 @@ def test_a_conflict_never_removes_the_entries_before_it(snapshot: int, conflict:
         assert_recovers(state, id_of(OLD, snapshot), conflict - 1, OLD, new)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("conflict", range(1, LAST + 1))
 def test_damage_that_a_truncation_did_not_notice_cannot_join_two_histories(conflict: int) -> None:
     new, states = diverging_at(conflict), dict[State, None]()

@@ -1,6 +1,5 @@
 """Logs under any legal history: whatever arrives, in whatever order, a log is a prefix of one that a leader had."""
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -30,7 +29,6 @@ def leaders(draw: st.DrawFn) -> list[list[int]]:
     return logs[1:]
 
 
-@pytest.mark.slow
 @SHORT
 @given(leaders(), st.data())
 def test_5_3_log_is_always_a_prefix_of_a_leaders_log(logs: list[list[int]], data: st.DataObject) -> None:
@@ -60,7 +58,6 @@ def accept(oracle: list[int], sent: list[int], prev: int) -> list[int]:
     return oracle if oracle[: len(sent)] == sent else sent
 
 
-@pytest.mark.slow
 @SHORT
 @given(st.lists(st.integers(1, 6), min_size=1, max_size=40), st.lists(st.integers(1, 6), max_size=40))
 def test_5_3_hints_meet_within_one_round_trip_per_term(own: list[int], others: list[int]) -> None:

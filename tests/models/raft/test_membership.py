@@ -244,7 +244,6 @@ def test_4_3_only_learners_become_voters():
     assert stage["n1"].replace_voters(CLIENT, ReplaceVoters(("n2", "n3", "n4"))) == NotNow("n4 is no learner")
 
 
-@pytest.mark.slow
 def test_4_3_a_new_leader_ends_the_joint_configuration_of_the_old_one():
     swarm = load(
         Path(__file__).parents[3] / "scenarios/raft/swarm-joint.yaml", ("checks=[{sometimes: elected_while_joint}]",)

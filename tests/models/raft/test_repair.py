@@ -37,7 +37,6 @@ def rot(stage: Stage, name: str, at: int) -> None:
     stage.disks["n1"].files[name] = bytes(data)
 
 
-@pytest.mark.slow
 @given(PAYLOADS)
 def test_log_that_is_sound_comes_back_whole(payloads: list[bytes]) -> None:
     stage, made = written(payloads)
@@ -46,7 +45,6 @@ def test_log_that_is_sound_comes_back_whole(payloads: list[bytes]) -> None:
     assert log.faulty == {}
 
 
-@pytest.mark.slow
 @settings(max_examples=300)
 @given(PAYLOADS, st.lists(st.integers(0, 10_000), min_size=1, max_size=4), st.integers(0, 10_000))
 def test_rotten_entries_keep_their_places_and_are_given_back(
@@ -73,7 +71,6 @@ def test_rotten_entries_keep_their_places_and_are_given_back(
     assert again.chains() == chains
 
 
-@pytest.mark.slow
 @given(PAYLOADS, st.integers(1, 60))
 def test_torn_tail_without_marks_is_cut(payloads: list[bytes], torn: int) -> None:
     stage, made = written(payloads)
@@ -85,7 +82,6 @@ def test_torn_tail_without_marks_is_cut(payloads: list[bytes], torn: int) -> Non
     assert len(files[LOG_FILE]) == log._end_offsets[-1]
 
 
-@pytest.mark.slow
 @given(PAYLOADS, st.integers(0, 23))
 def test_entry_that_is_not_the_lost_one_is_not_taken(payloads: list[bytes], which: int) -> None:
     stage, made = written(payloads)

@@ -106,7 +106,6 @@ def test_snapshot_of_another_format_is_refused_with_what_was_found() -> None:
         Snapshots(stage["n2"])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 1 + size(1, soak=6)))
 @pytest.mark.parametrize("disk", ["lose-unsynced", "torn", "reordered"])
 def test_power_cuts_between_any_two_steps_of_a_snapshot_lose_nothing(seed: int, disk: str) -> None:

@@ -42,7 +42,6 @@ def test_the_wrong_step_itself_is_seen(name: str, check: str) -> None:
     assert any(one.check == check for seed in seeds_of(MUTANTS[name]) for one in run(loaded, seed).failed)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "variant"),
     [
@@ -65,7 +64,6 @@ def test_debug_events_expose_the_wrong_step_of_a_mutant_only(name: str, variant:
     assert run(load(mutant.scenario, (debug, "systems.kv.mutant=")), seed).failed == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("name", "variant"), [("waits-no-more", "no-timer"), ("repairs-one-by-one", "unverified")])
 def test_a_swarm_exposes_the_wrong_step(name: str, variant: str) -> None:
     planted = load("scenarios/raft/swarm-bad-disk.yaml", (f"systems.kv.mutant={name}",))
@@ -101,7 +99,6 @@ def test_only_a_fault_of_its_own_disk_excuses_a_server_that_does_not_start() -> 
     assert logs.servers_too_damaged_to_start(record) == {"n1"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("planted", [False, True])
 def test_a_failed_sync_does_not_excuse_a_server_that_cannot_start(planted: bool) -> None:
     system: dict[str, Data] = {

@@ -32,7 +32,6 @@ def expire_at_once(gateway: Gateway, id_: str) -> None:
     gateway._expire(id_)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("owner", "name", "wrong", "scenario", "overrides", "failure"),
     [
@@ -105,7 +104,6 @@ faults:
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("text", [RESTARTED_CLIENT, BACKLOG], ids=["reused-id", "backlog"])
 def test_a_reused_request_id_and_a_draining_outbox_are_no_violations(text: str) -> None:
     assert not sim.run(load_text(text), 1).failed

@@ -51,7 +51,6 @@ INSTANCES = st.integers(1, 12).flatmap(
 )
 
 
-@pytest.mark.slow
 @given(INSTANCES, st.integers(0, 10**6))
 def test_the_budget_is_met_to_the_last_rank_within_bounds(instance: tuple[list[int], list[int]], at: int) -> None:
     scores, full = instance
@@ -110,7 +109,6 @@ def _hamilton(shares: Sequence[Fraction], full: Sequence[int], budget: int) -> t
     return tuple(ranks)
 
 
-@pytest.mark.slow
 def test_two_thousand_random_cases_are_as_brute_force_says() -> None:
     stream = Stream(1, "allocation")
     for _ in range(2000):

@@ -41,7 +41,6 @@ def test_the_effective_rank_lies_between_one_and_the_rank_whatever_the_scale_and
     assert effective_rank((by * singular_values(turned)).tolist()) == pytest.approx(rank)
 
 
-@pytest.mark.slow
 @given(SEEDS, st.integers(1, 24), st.integers(1, 8))
 def test_rotations_find_what_numpy_finds(seed: int, rows: int, columns: int) -> None:
     matrix = gaussian(seed, rows, columns)
@@ -53,7 +52,6 @@ def test_rotations_find_what_numpy_finds(seed: int, rows: int, columns: int) -> 
     assert np.allclose(right @ right.T, np.eye(columns), atol=1e-9)
 
 
-@pytest.mark.slow
 @given(SEEDS)
 def test_a_norm_from_above_is_not_below_and_not_far(seed: int) -> None:
     matrix = np.rint(1000 * gaussian(seed, 12, 8)).astype(int)
@@ -126,7 +124,6 @@ def test_a_projected_residual_is_never_worse(seed: int, buckets: int, signs: boo
 SKEWED = np.outer(np.arange(1, 25.0), np.arange(1, 41.0) ** -1.2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("residual", [gaussian(1, 24, 40), SKEWED, np.ones((24, 40))], ids=["gauss", "skewed", "ones"])
 @pytest.mark.parametrize("equal", [False, True])
 def test_the_share_that_is_saved_is_that_of_the_theorem(

@@ -71,7 +71,6 @@ def test_every_byte_is_counted_and_none_is_spent_beyond_the_budget(keep: float, 
     assert Budget(keep, 0.03).ranks(SMALL) < Budget(keep).ranks(SMALL)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("metric", ["weights", "outputs"])
 def test_frequency_pays_while_use_is_as_calibrated_and_costs_after_a_full_drift(
     metric: Literal["weights", "outputs"],
@@ -92,7 +91,6 @@ def test_errors_are_compared_seed_by_seed() -> None:
             assert ratios[metric][use]["uniform"] == interval([1.0, 1.0])
 
 
-@pytest.mark.slow
 def test_at_equal_bytes_more_ranks_save_more_than_a_fixed_projection() -> None:
     """What the documentation says of residuals: synthetic matrices, one kept share."""
     gauss = np.random.default_rng(1).standard_normal((96, 256))
@@ -119,7 +117,6 @@ print([allocation(spectra, name, total) for name in ("rank", "fused", "frequency
 """
 
 
-@pytest.mark.slow
 def test_ranks_are_the_same_with_any_number_of_threads() -> None:
     found = []
     for threads in ("1", "2"):

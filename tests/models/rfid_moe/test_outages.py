@@ -20,7 +20,6 @@ def ran(name: str, *overrides: str) -> Run:
     return run(load(SCENARIOS / f"{name}.yaml", overrides))
 
 
-@pytest.mark.slow
 def test_a_node_that_ran_with_its_clock_ahead_is_heard_after_it_lost_its_disk() -> None:
     faults = (
         "faults=[{at: 1s, for: 2s, clock: {nodes: n6, jump: 1h}}, {at: 2s, for: 100ms, crash: {nodes: n6}},"
@@ -34,7 +33,6 @@ def test_a_claim_that_ends_while_the_ledger_is_down_is_given_back() -> None:
     assert ran("rollout-without-room", faults, "systems.moe.parameters.rollouts=[]").failed == ()
 
 
-@pytest.mark.slow
 def test_a_node_fetches_an_image_from_the_next_holder_if_one_is_dead() -> None:
     dead = "faults=[{at: 1s, crash: {nodes: n9, restart: never}}]"
     emitted = recording_of(
@@ -76,7 +74,6 @@ def test_a_new_leader_does_not_map_a_shard_because_of_an_expired_heartbeat() -> 
     assert monitor.shard_state(row) is None
 
 
-@pytest.mark.slow
 def test_a_late_copy_of_a_load_does_not_free_the_row_of_a_busy_buffer() -> None:
     faults = (
         "faults=[{at: 500ms, crash: {nodes: n6, restart: never}},"

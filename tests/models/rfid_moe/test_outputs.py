@@ -57,7 +57,6 @@ def test_over_all_directions_the_error_of_outputs_is_that_of_weights(name: str) 
     assert lost / whole == pytest.approx(weight_error(bases, spectra.groups, ranks, use), rel=1e-9)
 
 
-@pytest.mark.slow
 def test_on_white_noise_errors_of_outputs_are_those_of_weights_unless_experts_have_much_in_common() -> None:
     def ratios(layer: SyntheticLayer) -> "np.ndarray[tuple[int, ...], np.dtype[np.float64]]":
         found = errors(layer, range(1, 41), ("uniform",))

@@ -54,7 +54,6 @@ def test_no_invariant_is_broken_under_faults(name: str) -> None:
         assert ran(name, SHORT, "checks=[]", seed=seed).failed == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2, 2 + size(1, soak=10)))
 def test_the_swarm_finds_nothing_and_liveness_is_judged(seed: int) -> None:
     result = ran("swarm", SHORT, seed=seed)
@@ -62,14 +61,12 @@ def test_the_swarm_finds_nothing_and_liveness_is_judged(seed: int) -> None:
     assert all(check.status == "pass" for check in result.checks if check.check == "liveness")
 
 
-@pytest.mark.slow
 def test_without_a_fault_not_one_answer_is_degraded() -> None:
     result = ran("calm", seed=4)
     assert result.counts.ok > 60
     assert all(op.result == 0 for op in result.history if op.outcome == "ok")
 
 
-@pytest.mark.slow
 def test_a_run_needs_no_numpy() -> None:
     words = ["run", "scenarios/rfid_moe/calm.yaml", "--set", "duration=3s", "--set", "settle=0s", "--no-save"]
     code = f"import sys; from sim.cli import main; main({words!r}); assert 'numpy' not in sys.modules"
@@ -106,7 +103,6 @@ def test_rankings_are_of_all_experts_and_drift_by_exchange_or_by_shift() -> None
     assert 0 < changed[0] < changed[1]
 
 
-@pytest.mark.slow
 @given(st.lists(st.integers(1, GATE_ONE), min_size=1, max_size=8))
 def test_weights_sum_to_the_unit_exactly(scores: list[int]) -> None:
     weights = normalise_gates(scores)
@@ -136,7 +132,6 @@ def test_a_length_from_above_is_not_below(vector: list[int]) -> None:
     assert length_upper_bound(vector) ** 2 > square(vector)
 
 
-@pytest.mark.slow
 def test_a_request_that_comes_twice_is_computed_once() -> None:
     """Each answer of a dispatcher is one computation's; a second one of the same request would mix with the first."""
     running = Running(load(ROOT / "calm.yaml", (SHORT, "network.duplicate=50%")), 1, keep_trace=False)

@@ -23,7 +23,6 @@ def listed(*operations, more=()):
     return run(load(CALM, (*SHORT, workload, "checks=[linearizable, transactions]", *more)))
 
 
-@pytest.mark.slow
 def test_shards_split_merge_and_move_under_transactions_and_snapshot_reads():
     result = run(load(CALM, SHORT))
     assert result.ok

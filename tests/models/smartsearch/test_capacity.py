@@ -25,14 +25,12 @@ def measured(partitions: int, *overrides: str, seed: int = 1) -> float:
     return sum(t_ns >= WARM for t_ns in times) * SECOND / (END - WARM)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("partitions", sorted(MEASURED)[: size(1, soak=9)])
 def test_throughput_is_within_a_tenth_of_what_the_author_measured(partitions: int) -> None:
     low, high = MEASURED[partitions]
     assert 0.9 * low <= measured(partitions) <= 1.1 * high
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("workers", range(1, 1 + size(1, soak=4)))
 def test_throughput_with_exponential_service_is_that_of_mean_value_analysis(workers: int) -> None:
     exact = float(throughput(workers, 15 * MS, 8500 * 1000 + 5 * MS))

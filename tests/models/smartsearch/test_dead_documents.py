@@ -8,8 +8,6 @@ from sim import Refused
 from sim.execution.running import run
 from sim.scenario.loader import load_text
 
-pytestmark = pytest.mark.slow
-
 SCENARIO = """
 version: 1
 name: dead-documents

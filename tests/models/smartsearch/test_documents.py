@@ -1,6 +1,5 @@
 """Documents under any order of requests: legal states, fences, one document per request, one budget."""
 
-import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -153,7 +152,7 @@ class Documents(RuleBasedStateMachine):
 
 
 Documents.TestCase.settings = settings(max_examples=40, stateful_step_count=40, deadline=None, database=None)
-test_documents_under_any_order_of_requests = pytest.mark.slow(Documents.TestCase)
+test_documents_under_any_order_of_requests = Documents.TestCase
 
 
 def test_a_request_without_a_tenant_and_a_text_too_long_are_refused_in_words() -> None:

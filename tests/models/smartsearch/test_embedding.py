@@ -46,7 +46,6 @@ def test_chunks_and_rows_are_those_that_they_have_always_been() -> None:
     assert digest_of_everything() == GOLDEN
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("hash_seed", ["1", "2"])
 def test_another_process_with_another_hash_seed_has_the_same(hash_seed: str) -> None:
     code = "from tests.models.smartsearch.test_embedding import digest_of_everything as d; print(d())"
@@ -100,7 +99,6 @@ def test_versions_are_different_embeddings() -> None:
     assert Embedding().vector("words", 1) != Embedding().vector("words", 2)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "expression",
     ["HashBuiltin().vector('some words', 1)", "SetOrderChunks().paragraphs('\\n\\n'.join('abcdefgh'))"],

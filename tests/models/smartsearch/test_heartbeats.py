@@ -31,7 +31,6 @@ def expiries(message: str, node: str, lost: int) -> list[Emitted]:
     return [change for change in changes if change.t_ns > 2 * SECOND]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("message", "node"), [("BrokerHeartbeat", "n1"), ("GroupHeartbeat", "n5")])
 def test_one_lost_heartbeat_ends_no_session(message: str, node: str) -> None:
     assert expiries(message, node, lost=1) == []
@@ -49,7 +48,6 @@ def generations_and_readers(faults: str, *overrides: str) -> tuple[list[int], li
     return generations, [one.node for one in events if isinstance(one.event, Handled)]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("message", ["FetchPositions", "ListOffsets"])
 def test_a_consumer_sends_heartbeats_while_it_looks_for_its_start_position(message: str) -> None:
     lost = f"{{at: 0s, for: 1500ms, hold: {{messages: {message}, from: n5, count: 1, drop: true}}}}"

@@ -1,7 +1,5 @@
 """A proposal for the in-sync replica set (ISR) vouches only for the incarnation of a follower that has caught up."""
 
-import pytest
-
 from models.smartsearch.events import FollowerEpochChanged, IsrChanged, IsrProposed, Recovered
 from reports.recording import recording_of
 from sim import MS, run
@@ -25,7 +23,6 @@ faults:
 """
 
 
-@pytest.mark.slow
 def test_an_isr_proposal_keeps_the_broker_epoch_of_the_fetch_that_caused_it() -> None:
     """A paused leader wakes up to two fetches of n2: one at the log end, and one from after a restart with no log."""
     result = run(load_text(SCENARIO, "two-fetches.yaml"), 1)

@@ -1,7 +1,5 @@
 """`isr-justified` relies on the event `UncleanElection`, so a killed controller must not store one silently."""
 
-import pytest
-
 import sim
 from models.smartsearch.events import IsrLoaded, UncleanElection
 from reports.recording import recording_of
@@ -27,7 +25,6 @@ faults:
 """
 
 
-@pytest.mark.slow
 def test_an_unclean_election_that_survives_a_kill_has_its_event() -> None:
     run = sim.run(load_text(KILLED), 1)
     events = [(one.incarnation, one.event) for one in recording_of(run).emitted if one.node == "n4"]

@@ -46,7 +46,6 @@ def test_a_log_is_read_back_from_its_segments_as_it_was(epochs: list[int]) -> No
     assert [again.end_of_epoch(epoch) for epoch in range(8)] == [log.end_of_epoch(epoch) for epoch in range(8)]
 
 
-@pytest.mark.slow
 @SHORT
 @given(EPOCHS, st.data())
 def test_a_torn_log_is_read_back_as_a_prefix(epochs: list[int], data: st.DataObject) -> None:
@@ -81,7 +80,6 @@ def histories(draw: st.DrawFn) -> list[list[int]]:
     return logs[1:]
 
 
-@pytest.mark.slow
 @SHORT
 @given(histories(), st.data())
 def test_kip_279_a_follower_that_asks_until_the_epochs_agree_keeps_only_what_the_leader_has(
@@ -194,7 +192,6 @@ def test_only_what_has_nothing_unhandled_before_it_is_committed(order: list[int]
         assert prefix.committable not in done
 
 
-@pytest.mark.slow
 @SHORT
 @given(st.lists(st.sampled_from("abcdef"), unique=True, min_size=1), st.integers(1, 9))
 def test_every_partition_has_one_member_and_nobody_has_two_more_than_another(members: list[str], count: int) -> None:

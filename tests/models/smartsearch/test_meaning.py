@@ -56,7 +56,6 @@ def test_recall_without_a_search_is_an_error():
         recall([], 1)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", RECALL)
 @pytest.mark.parametrize(
     ("model", "path"), [("smartsearch", "search.parameters"), ("stack", "stack.parameters.search")]

@@ -62,14 +62,12 @@ def test_the_profile_of_kafka_has_times_twenty_times_as_long_unless_they_are_giv
         assert getattr(slow, name) == wanted
 
 
-@pytest.mark.slow
 def test_the_calm_run_is_the_one_that_it_has_always_been() -> None:
     result = run(SCENARIOS / "calm.yaml")
     assert result.verdict == "pass"
     assert result.fingerprint == GOLDEN
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2, 2 + size(1, soak=3)))
 def test_the_reference_survives_the_swarm(seed: int) -> None:
     assert run(SCENARIOS / "swarm.yaml", seed).failed == ()
@@ -88,7 +86,6 @@ def test_two_leaders_of_an_epoch_and_an_append_by_another_are_found() -> None:
     assert foreign.violated
 
 
-@pytest.mark.slow
 def test_the_picture_is_written(tmp_path: Path) -> None:
     moves = [(1.0, 1, "PENDING"), (1.2, 1, "PROCESSING"), (1.5, 1, "READY"), (2.0, 2, "PENDING"), (2.5, 2, "DEAD")]
     draw(

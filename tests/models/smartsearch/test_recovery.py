@@ -41,7 +41,6 @@ def test_recovery_finishes_an_interrupted_jump_to_the_leaders_start(segment: int
     assert (again.start, again.end, again.producers_at_start) == (9, 9, producers)
 
 
-@pytest.mark.slow
 def test_a_consumer_that_stopped_at_a_lost_offset_stays_in_its_group() -> None:
     overrides = (
         "duration=4s",

@@ -82,7 +82,6 @@ def watched(*changes: str) -> tuple[Run, list[Emitted]]:
     return running.finish(), found
 
 
-@pytest.mark.slow
 def test_an_anchor_that_comes_back_goes_on_in_the_one_ledger() -> None:
     result, told = watched("faults=[{at: 2500ms, for: 500ms, crash: {nodes: n23, disk: lose-unsynced}}]")
     entered = [one for one in told if isinstance(one.event, LedgerEntry)]
@@ -105,7 +104,6 @@ def test_a_straggler_joins_an_epoch_whose_messages_all_arrived_early(restarts: b
     party.find("2").propose.assert_called_once_with(a.encode(a.Entry(2, None)))
 
 
-@pytest.mark.slow
 def test_an_anchor_adopts_a_batch_that_its_previous_incarnation_wrote_late(monkeypatch: pytest.MonkeyPatch) -> None:
     load_batches = Anchor._load_batches
 
@@ -126,7 +124,6 @@ def test_an_entry_belongs_only_to_the_epoch_that_it_names() -> None:
     assert [ledger().belongs_to(root, entry(epoch=1)) for root in ("1", "2")] == [True, False]
 
 
-@pytest.mark.slow
 def test_an_anchor_is_not_believed_about_its_own_batch(monkeypatch: pytest.MonkeyPatch) -> None:
     record_batch = Anchor._record_batch
     monkeypatch.setattr(

@@ -2,14 +2,10 @@
 
 from pathlib import Path
 
-import pytest
-
 from models import smartsearch, veriflow
 from models.stack.events import Submitted
 from sim import Emitted, Event, load
 from sim.execution.running import Running
-
-pytestmark = pytest.mark.slow
 
 JOBS = Path(__file__).parents[3] / "scenarios/stack/embedding-jobs.yaml"
 SUBMITS = "workload=[{clients: 2, rate: 1/s, keys: 2, mix: {submit: 1}, timeout: 3s}]"

@@ -17,7 +17,6 @@ def test_every_command_of_the_page_is_tested() -> None:
     assert len(ROWS) == PAGE.count("sim run") == PAGE.count("--set") > 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("command", "check", "bug"), ROWS, ids=[bug.rpartition("=")[2] for _, _, bug in ROWS])
 def test_the_named_check_passes_and_finds_the_planted_bug(
     command: str, check: str, bug: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch

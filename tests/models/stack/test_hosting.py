@@ -4,8 +4,6 @@ from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path
 
-import pytest
-
 from models import agentflow
 from models.agentflow import Recorded
 from models.agentflow.events import Leased
@@ -14,8 +12,6 @@ from sim import Emitted, load
 from sim.execution.result import Run
 from sim.execution.running import Running
 from sim.world.trace import DELIVER
-
-pytestmark = pytest.mark.slow
 
 CALM = Path(__file__).parents[3] / "scenarios/stack/calm.yaml"
 ASKS = "workload=[{clients: 2, rate: 4/s, keys: 2, mix: {ask: 1}, timeout: 3s}]"

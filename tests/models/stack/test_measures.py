@@ -25,8 +25,6 @@ from models.stack.analysis.metrics import Timeline, recovery
 from reports import emitted
 from sim import SECOND, Emitted, Run, load, run
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3]
 
 

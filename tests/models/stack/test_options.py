@@ -11,8 +11,6 @@ from sim import Emitted, Event, load, run
 from sim.execution.running import Running
 from sim.scenario.errors import ScenarioErrors
 
-pytestmark = pytest.mark.slow
-
 SCENARIOS = Path(__file__).parents[3] / "scenarios/stack"
 EXPERTS = SCENARIOS / "experts-degrade.yaml"
 SHORT = ("duration=7s", "settle=0s", "faults=[{at: 3s, for: 3s, crash: {nodes: n33}}]")

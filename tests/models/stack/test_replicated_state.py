@@ -14,8 +14,6 @@ from sim import MS, SECOND, Emitted, System, load, run
 from sim.execution.running import Running
 from sim.world.trace import DELIVER
 
-pytestmark = pytest.mark.slow
-
 SCENARIOS = Path(__file__).parents[3] / "scenarios/stack"
 GROUP, ROUTER, STORE, API, CHECKPOINTS = ("n1", "n2", "n3"), "n20", "n21", "n22", "n25"
 SHORT = ("duration=8s", "settle=0s")

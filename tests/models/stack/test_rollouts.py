@@ -10,8 +10,6 @@ from sim import Emitted, load, run
 from sim.execution.running import Running
 from sim.scenario.errors import ScenarioErrors
 
-pytestmark = pytest.mark.slow
-
 SCENARIOS = Path(__file__).parents[3] / "scenarios/stack"
 LATE = SCENARIOS / "mutants/late-swap.yaml"
 TRAINS = "workload=[{timeout: 9s, operations: [{at: 500ms, client: c1, train: k0}, {at: 1s, client: c2, train: k1}]}]"

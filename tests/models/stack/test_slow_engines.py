@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-import pytest
-
 from models.llm_cache.faults import SLOWDOWN
 from models.stack.protocol.gpus.engine import GpuEngine
 from sim import load
@@ -13,7 +11,6 @@ from sim.world.units import SECOND
 CALM = Path(__file__).parents[3] / "scenarios/stack/calm.yaml"
 
 
-@pytest.mark.slow
 def test_a_slowdown_before_the_first_reservation_takes_effect_with_it() -> None:
     world = Running(load(CALM), 1, keep_trace=False).world
     world.boot()

@@ -32,7 +32,6 @@ def seen(kinds: tuple[type[Event], ...], *changes: str) -> list[Emitted]:
     return found
 
 
-@pytest.mark.slow
 def test_a_document_goes_from_its_client_to_consensus_and_is_found() -> None:
     kinds = (events.Submitted, events.HandedOver, events.TextFetched, smartsearch.Ready, agentflow.Effect)
     told = seen(kinds)
@@ -42,7 +41,6 @@ def test_a_document_goes_from_its_client_to_consensus_and_is_found() -> None:
     assert way[:5] == list(kinds)
 
 
-@pytest.mark.slow
 def test_a_question_is_answered_from_documents_that_were_found() -> None:
     workload = "workload=[{clients: 1, rate: 4/s, keys: 1, mix: {submit: 1}, timeout: 3s}, "
     workload += "{clients: 2, rate: 4/s, keys: 1, mix: {ask: 1}, timeout: 6s}]"
@@ -50,7 +48,6 @@ def test_a_question_is_answered_from_documents_that_were_found() -> None:
     assert any(isinstance(one, events.Answered) and one.documents and not one.degraded for one in answers)
 
 
-@pytest.mark.slow
 def test_every_record_of_a_run_is_told_by_whoever_leads_the_group_that_keeps_it() -> None:
     recorded = seen((Recorded,))
     assert {one.node for one in recorded} <= {"n1", "n2", "n3"}
@@ -86,7 +83,6 @@ def test_a_count_that_no_layer_has_is_refused_in_words() -> None:
         load(CALM, ("systems.stack.parameters.counts={enginez: 2}",))
 
 
-@pytest.mark.slow
 def test_a_thousand_nodes_begin_and_keep_their_invariants() -> None:
     result = run(load(ROOT / "benchmarks/layers/stack-thousand.yaml", ("duration=300ms",)))
     assert result.failed == ()
@@ -104,7 +100,6 @@ def test_a_layer_is_given_what_a_scenario_says_of_it_over_what_the_stack_chooses
     assert settings.flow.poll_wait == StackSettings.model_validate({}).flow.poll_wait != agentflow.Settings().poll_wait
 
 
-@pytest.mark.slow
 def test_taking_one_layers_clients_away_leaves_what_the_others_ask_untouched() -> None:
     whole = run(load(CALM, SHORT))
     part = run(load(CALM, (*SHORT, "workload=[{clients: 2, rate: 1/s, keys: 4, mix: {submit: 1}, timeout: 3s}]")))
@@ -113,7 +108,6 @@ def test_taking_one_layers_clients_away_leaves_what_the_others_ask_untouched() -
     assert asked[0]
 
 
-@pytest.mark.slow
 def test_stand_ins_need_no_routers_and_answer_from_their_own_cold_computation() -> None:
     changes = ("systems.stack.nodes=19", "systems.stack.parameters.inference=stand_in", GPUS)
     asks = "workload=[{clients: 1, rate: 2/s, keys: 1, mix: {ask: 1}, timeout: 6s}]"
@@ -121,7 +115,6 @@ def test_stand_ins_need_no_routers_and_answer_from_their_own_cold_computation() 
     assert any(isinstance(one, events.Answered) and one.text == stand_in_answer(one.prompt) for one in answers)
 
 
-@pytest.mark.slow
 def test_a_question_is_answered_by_engines_whose_words_reach_the_worker_one_by_one() -> None:
     asks = "workload=[{clients: 1, rate: 2/s, keys: 1, mix: {ask: 1}, timeout: 6s}]"
     told = [one.event for one in seen((llm_cache.Delivered,), asks)]
@@ -134,7 +127,6 @@ def test_a_question_is_answered_by_engines_whose_words_reach_the_worker_one_by_o
 TRAINS = "workload=[{clients: 2, rate: 2/s, keys: 1, mix: {train: 1}, timeout: 9s}]"
 
 
-@pytest.mark.slow
 def test_an_engine_begins_when_it_has_a_row_and_jobs_run_beside_it() -> None:
     kinds = (events.GpuMemoryAllocated, veriflow.Claimed, llm_cache.EngineStarted, veriflow.ProcessStarted)
     told = [one.event for one in seen(kinds, TRAINS)]
@@ -142,7 +134,6 @@ def test_an_engine_begins_when_it_has_a_row_and_jobs_run_beside_it() -> None:
     assert any(isinstance(one, veriflow.ProcessStarted) for one in told)
 
 
-@pytest.mark.slow
 def test_a_checkpoint_is_acknowledged_when_it_is_an_object() -> None:
     told = seen((veriflow.CheckpointTaken, veristore.ObjectCommitted), TRAINS)
     kept = {one.event.key for one in told if isinstance(one.event, veristore.ObjectCommitted)}
@@ -151,7 +142,6 @@ def test_a_checkpoint_is_acknowledged_when_it_is_an_object() -> None:
     assert all(checkpoint_key(one.job, one.step) in kept for one in steps)
 
 
-@pytest.mark.slow
 def test_an_engine_whose_machine_begins_again_begins_again_with_another_row() -> None:
     fault = "faults=[{at: 2s, for: 500ms, crash: {nodes: 'role:veriflow/runtime'}}]"
     rows = [
@@ -162,7 +152,6 @@ def test_an_engine_whose_machine_begins_again_begins_again_with_another_row() ->
     assert len(rows) == len(set(rows)) == 2
 
 
-@pytest.mark.slow
 def test_jobs_without_a_cluster_are_remembered_by_who_wants_them() -> None:
     changes = (*SHORT, "systems.stack.nodes=20", GPUS, TRAINS)
     states = [op.result for op in run(load(CALM, changes)).history if op.outcome == "ok"]

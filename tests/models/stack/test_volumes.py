@@ -67,7 +67,6 @@ STEPS = st.tuples(
 )
 
 
-@pytest.mark.slow
 @given(st.lists(STEPS, max_size=20))
 def test_a_new_owner_recovers_the_files_of_the_last_one(steps: list[tuple[str, str, int]]) -> None:
     store, expected = Store(), dict[str, bytes]()

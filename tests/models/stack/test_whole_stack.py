@@ -58,7 +58,6 @@ def test_a_stale_read_of_an_object_is_not_linearizable(monkeypatch):
     assert verdict.evidence
 
 
-@pytest.mark.slow
 def test_a_stale_read_of_a_volume_fails_in_the_group_that_holds_it():
     overrides = "systems.stack.mutant=stale-read", "systems.stack.parameters.counts={groups: 2}"
     verdict = verdict_of(run(load(SCENARIOS / "mutants/restarted-router.yaml", overrides)), "linearizable")
@@ -105,20 +104,17 @@ def test_a_misspelt_role_gets_a_suggestion():
         small("faults=[{at: 1ms, for: 1ms, pause: {nodes: 'role:smartsearch/embeder'}}]")
 
 
-@pytest.mark.slow
 def test_a_wiped_replica_returns_and_the_group_survives_another_loss():
     result = run(load(SCENARIOS / "replica-wiped.yaml"))
     assert [verdict_of(result, check).status for check in ("replicas-return", "goodput")] == ["pass", "pass"]
 
 
-@pytest.mark.slow
 def test_without_the_operator_a_note_names_the_lost_replica():
     result = run(load(SCENARIOS / "replica-wiped.yaml", ("version=2",)))
     assert verdict_of(result, "goodput").idle
     assert any("nobody added n1 again" in note for note in result.notes)
 
 
-@pytest.mark.slow
 def test_an_operator_that_never_acts_is_reported(monkeypatch):
     monkeypatch.setattr("models.stack.protocol.store.operator.INSPECTION_INTERVAL", 100 * SECOND)
     wipe = "faults=[{at: 1s, for: 100ms, crash: {nodes: n1, disk: wipe}}]"

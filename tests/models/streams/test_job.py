@@ -33,7 +33,6 @@ def verdicts(result: Run) -> dict[str, Verdict]:
     return {verdict.check: verdict for verdict in result.checks}
 
 
-@pytest.mark.slow
 def test_faults_and_parallelism_change_no_row() -> None:
     calm = recovery("faults=[]", "checks=[]", "workload.1.operations=[{at: 0s, client: c3, rescale: [job, 1]}]")
     assert calm.ok
@@ -41,7 +40,6 @@ def test_faults_and_parallelism_change_no_row() -> None:
     assert sorted(map(repr, table(recovery()))) == sorted(map(repr, table(calm)))
 
 
-@pytest.mark.slow
 def test_every_acknowledged_event_is_in_one_row() -> None:
     acknowledged = [str(op.arg) for op in recovery().history if op.f == "append" and op.outcome == "ok"]
     assert len(acknowledged) > 100
@@ -52,7 +50,6 @@ def test_the_job_follows_the_wanted_parallelism_and_the_workers_that_are_up() ->
     assert list(frames.events(recovery(), "Deployed").parallelism) == [2, 3, 2, 3, 3, 3]
 
 
-@pytest.mark.slow
 def test_a_repeated_deploy_does_not_start_an_attempt_again_on_a_restarted_worker() -> None:
     copies = "{at: 0s, for: 1010ms, hold: {messages: [RequestSlot, Deploy], to: n9, copy: true}}"
     faults = f"faults=[{copies}, {{at: 1s, for: 1ms, crash: {{nodes: n9}}}}]"
@@ -62,7 +59,6 @@ def test_a_repeated_deploy_does_not_start_an_attempt_again_on_a_restarted_worker
         assert advanced.t_ns.min() > frames.events(result, "AttemptFailed").t_ns.min()
 
 
-@pytest.mark.slow
 def test_the_swarm_reaches_every_landmark() -> None:
     checks = ", ".join(f"{{sometimes: {name}}}" for name in MODEL.landmarks)
     scenario = load(FOLDER / "swarm.yaml", (f"checks=[{checks}]",))
@@ -84,7 +80,6 @@ def test_the_output_alone_shows_a_mutant(name: str) -> None:
     assert any(verdict.check in of_output for seed in seeds for verdict in run(scenario, seed).failed)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "event"), [("n6, failing-fsync: 1", "Deployed"), ("n7, full: 30B", "Published")])
 def test_the_job_manager_and_the_sink_survive_a_disk_error(fault: str, event: str) -> None:
     faults = f"faults=[{{at: 500ms, for: 300ms, disk: {{nodes: {fault}}}}}]"
@@ -104,7 +99,6 @@ def test_completeness_is_not_judged_without_a_job_manager() -> None:
     assert (checks["equals-batch"].status, checks["output-complete"].status) == ("pass", "unknown")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("obstacle", ["settle=0s", "faults.2.crash.restart=never"])
 def test_lost_rows_are_reported_even_if_progress_is_not_judged(obstacle: str) -> None:
     faults = (
@@ -118,7 +112,6 @@ def test_lost_rows_are_reported_even_if_progress_is_not_judged(obstacle: str) ->
     assert (reference.status, mutant.status, mutant.variant) == ("unknown", "fail", "skipped")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("argument", ["three", "2.5", "0", "17"])
 def test_an_impossible_parallelism_is_refused(argument: str) -> None:
     workload = (

@@ -42,7 +42,6 @@ def test_every_policy_keeps_every_invariant(policy: str) -> None:
     assert ran("policies", P + f"policy={policy}", "duration=8m", seed=3).failed == ()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("keep", ["until-load", "until-drop"])
 def test_a_model_that_is_kept_after_its_run_keeps_every_invariant(keep: str) -> None:
     for seed in (3, 4):
@@ -54,7 +53,6 @@ def containers(result: Run) -> Counter[str]:
     return Counter(told["target"])
 
 
-@pytest.mark.slow
 def test_preloading_makes_and_expires_the_containers_that_the_keep_alive_policy_does_alone() -> None:
     """One function of one user and no overlap: run times differ, lives of containers do not."""
     overrides = [P + "keep_alive=15s", "duration=15m"]
@@ -66,7 +64,6 @@ def test_preloading_makes_and_expires_the_containers_that_the_keep_alive_policy_
     assert containers(with_it)["EXPIRED"] == containers(without)["EXPIRED"] > 3
 
 
-@pytest.mark.slow
 def test_answers_are_the_same_with_and_without_preloading() -> None:
     taken = [
         {one.request: one.result for one in frames.events(ran("mutants/calm", *more), "Taken").itertuples()}
@@ -76,7 +73,6 @@ def test_answers_are_the_same_with_and_without_preloading() -> None:
     assert len(taken[0]) > 50
 
 
-@pytest.mark.slow
 def test_constant_drift_changes_no_fate() -> None:
     """Window and timers use one clock: each request is hit, or missed, as without drift."""
     short = "duration=20h"
@@ -92,7 +88,6 @@ def test_constant_drift_changes_no_fate() -> None:
     assert fates[0]["hit"] > 400
 
 
-@pytest.mark.slow
 def test_clairvoyance_hits_and_keeps_nothing_in_memory() -> None:
     result = ran("mutants/calm", "systems.serverless.mutant=", P + "policy=clairvoyant")
     served = frames.events(result, "Served")
@@ -109,7 +104,6 @@ def test_a_workload_may_call_by_hand() -> None:
     assert result.failed == ()
 
 
-@pytest.mark.slow
 def test_a_word_that_comes_twice_is_no_news_after_its_worker_was_lost() -> None:
     drawn = "kinds: {partition: 3, crash: 2, pause: 1, clock: 2, link: 2}, max_down: 2, swarm: true"
     storm = ("settle=65s", f"nemesis={{every: {{exponential: 6s}}, for: 500ms..8s, {drawn}}}")

@@ -53,7 +53,6 @@ def test_the_constants_are_ratios_of_integers() -> None:
     assert [predictive_quantile(p, 4) for p in (60_000_000, 940_000_000)] == [15_589_113, 1_020_515_505]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("estimator", ["count", "gaps", "unbiased", "calibrated"])
 @given(span=st.integers(10**6, 10**15), w=st.integers(3, 200))
 def test_a_plan_is_sane_and_scales_with_the_span(estimator: str, span: int, w: int) -> None:

@@ -65,7 +65,6 @@ def test_every_picture_shows_its_figures() -> None:
     plt.close(figure)
 
 
-@pytest.mark.slow
 def test_the_model_loads_neither_pandas_nor_matplotlib() -> None:
     code = "import models.tyche, sys; assert not {'pandas', 'matplotlib', 'numpy'} & set(sys.modules)"
     subprocess.run([sys.executable, "-c", code], check=True)

@@ -1,6 +1,5 @@
 """What a window remembers, and what it can tell."""
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -41,7 +40,6 @@ def test_ten_times_off_is_forgotten_and_not_without_reset() -> None:
     assert filled(0, SECOND, SECOND + 10 * 400 * MS, off=400 * MS).span is not None
 
 
-@pytest.mark.slow
 @given(st.lists(st.integers(0, 10**12), min_size=1, max_size=40), st.integers(2, 8))
 def test_no_span_is_shorter_than_what_a_clock_can_tell(gaps: list[int], size: int) -> None:
     window, now = Window(size, reset=False), 0

@@ -2,12 +2,8 @@
 
 from pathlib import Path
 
-import pytest
-
 import sim
 from sim.scenario.loader import load
-
-pytestmark = pytest.mark.slow
 
 SCENARIO = Path(__file__).parents[3] / "scenarios/ui_navigator/duplicate-click.yaml"
 

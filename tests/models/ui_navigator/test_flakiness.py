@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-import pytest
-
 from sim.execution.running import run
 from sim.scenario.loader import load
 
@@ -21,7 +19,6 @@ FLAKY = tuple(
 SEEDS = (1, 2)
 
 
-@pytest.mark.slow
 def test_at_a_fifth_of_six_troubles_ninety_nine_tasks_of_a_hundred_are_done() -> None:
     words: list[object] = []
     for seed in SEEDS:

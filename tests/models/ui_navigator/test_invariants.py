@@ -39,7 +39,6 @@ def setting(text: str) -> str:
     return f"systems.agent.parameters.{text}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("owner", "name", "wrong", "override", "failure"),
     [

@@ -93,7 +93,6 @@ def test_without_a_crash_the_gang_evicts_the_other_and_both_succeed() -> None:
     assert CALM.writes > 25
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "mode", "every"),
     [(CONTROL, "lose-unsynced", 1), (STORE, "torn", 3), (STORE, "keep", 5), (NODE, "torn", 4), (NODE[:1], "keep", 5)],

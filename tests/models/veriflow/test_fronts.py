@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-import pytest
-
 from models.veriflow.events import JobState
 from reports.recording import recording_of
 from sim import SECOND, Run, load, run
@@ -11,7 +9,6 @@ from sim import SECOND, Run, load, run
 ROOT = Path(__file__).parents[3]
 
 
-@pytest.mark.slow
 def test_jobs_run_while_one_of_two_fronts_is_cut_off_from_the_store() -> None:
     found = run(load(str(ROOT / "scenarios/veriflow/front-cut.yaml"), ("duration=40s", "settle=5s", "faults=[]")), 1)
     assert _first_run(found) < 13 * SECOND

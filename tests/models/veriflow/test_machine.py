@@ -217,7 +217,6 @@ def test_a_wish_that_cannot_be_is_refused_with_one_sentence(spec: JobSpec, said:
 STEP = st.tuples(st.sampled_from(["submit", "admit", "bind", "fail", "wake", "release"]), st.integers(0, 3))
 
 
-@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(st.lists(STEP, max_size=40))
 def test_indexes_are_what_the_objects_say(steps: list[tuple[str, int]]) -> None:
@@ -266,7 +265,6 @@ CLAIM = st.tuples(
 )
 
 
-@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.lists(CLAIM, max_size=30))
 def test_a_device_is_one_owners_or_shared_within_its_memory(steps: list[tuple[str, int, int, int]]) -> None:

@@ -2,7 +2,6 @@
 
 from fractions import Fraction
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -32,7 +31,6 @@ def cluster(free: list[int], *more: Job) -> SchedulerCache:
     return cache
 
 
-@pytest.mark.slow
 @settings(max_examples=400, deadline=None)
 @given(FREE, INVALID_GANG)
 def test_a_gang_is_placed_exactly_if_a_placement_exists_and_on_as_few_nodes_as_possible(
@@ -49,7 +47,6 @@ def test_a_gang_is_placed_exactly_if_a_placement_exists_and_on_as_few_nodes_as_p
         assert len({member.node for member in members}) == oracles.fewest_nodes(tuple(free), gang)
 
 
-@pytest.mark.slow
 def test_two_thousand_random_instances_are_placed_exactly() -> None:
     draw = Stream(7, "placement")
     for _ in range(2000):
@@ -61,7 +58,6 @@ def test_two_thousand_random_instances_are_placed_exactly() -> None:
         assert (placed is not None) == oracles.can_place(tuple(free), gang), (free, gang)
 
 
-@pytest.mark.slow
 def test_batches_reach_most_of_the_optimum() -> None:
     """Greedy admission is no optimum: these bounds are what was measured, so that a change for the worse is seen."""
     to_most, to_first = ratios(3, 120)

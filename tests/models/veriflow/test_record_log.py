@@ -65,7 +65,6 @@ def _fall(running: Running, disk: str, at_ns: int) -> None:
     world.at(at_ns + 90_000_000, lambda: world.start("n1"))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("disk", ["lose-unsynced", "torn", "keep"])
 def test_a_crash_costs_only_what_was_not_told(disk: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(models.veriflow.protocol.storage.store, "RecordLog", Watched)

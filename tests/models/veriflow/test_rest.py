@@ -1,7 +1,6 @@
 """Preemption comes to rest: while nobody comes or ends, the scheduler makes finitely many steps."""
 
 import msgspec
-import pytest
 
 from models.veriflow.mutants.ledgers import EvictsInCircles
 from models.veriflow.protocol.objects import BOUND, QUEUED, Attempt, Job, JobSpec, attempt_name
@@ -63,7 +62,6 @@ def _carry_out(cache: SchedulerCache, pick: Pick) -> None:
     cache.change(None, Attempt(name, job.name, job.uid, "t0", job.spec, number, members, uid=1))
 
 
-@pytest.mark.slow
 def test_evictions_come_to_rest_and_would_not_if_each_were_judged_by_itself() -> None:
     seeds = range(1, 401)
     restless = [seed for seed in seeds if steps_to_rest(demand(seed), Parts(victims=EvictsInCircles)) == STEPS_MAX]

@@ -48,7 +48,6 @@ def failures(result: Run) -> list[tuple[str, str]]:
     return [(check.check, check.detail) for check in result.failed]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_all_verbs_together_break_no_invariant(tmp_path: Path, seed: int, nodes: int) -> None:
@@ -76,7 +75,6 @@ def test_lost_messages_are_made_good_by_sessions(tmp_path: Path) -> None:
     assert result.counts.unknown * 20 < result.counts.ok
 
 
-@pytest.mark.slow
 def test_what_never_reached_the_commit_is_known_to_have_failed(tmp_path: Path) -> None:
     result = play(tmp_path, loss="30%", mix=", mix: {put-object: 1, get-object: 1}")
     puts = [op for op in result.history.ops if op.f == "put"]
@@ -84,7 +82,6 @@ def test_what_never_reached_the_commit_is_known_to_have_failed(tmp_path: Path) -
     assert failures(result) == []
 
 
-@pytest.mark.slow
 def test_every_value_and_every_body_is_of_one_write(tmp_path: Path) -> None:
     result = play(tmp_path)
     written = [

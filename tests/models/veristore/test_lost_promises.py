@@ -15,7 +15,6 @@ def variants(scenario: str, seed: int, *overrides: str) -> list[str]:
     return [f"{verdict.check}/{verdict.variant}" for verdict in run.failed]
 
 
-@pytest.mark.slow
 def test_a_batch_that_was_read_must_survive_even_if_nobody_got_its_acknowledgement(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -66,7 +65,6 @@ def test_a_wiped_primary_may_abandon_its_standby() -> None:
     assert verdicts["standby-same"].status == "unknown"
 
 
-@pytest.mark.slow
 def test_a_probe_splits_a_large_part_into_valid_chunks() -> None:
     assert not sim.run(load_text(LARGE_PARTS), 1).failed
 

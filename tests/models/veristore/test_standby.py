@@ -26,7 +26,6 @@ def test_a_source_that_lost_batches_leaves_a_standby_that_holds_them(monkeypatch
     assert "standby-same" in failed()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("disk", ["keep", "reordered"])
 def test_a_standby_survives_a_crash_at_any_time_of_its_second_snapshot(disk: str) -> None:
     text = (ROOT / "scenarios/veristore/standby-lags.yaml").read_text()

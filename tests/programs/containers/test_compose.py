@@ -156,7 +156,6 @@ def test_one_sentence_says_what_to_install(monkeypatch, tmp_path):
         compose_command.__wrapped__()
 
 
-@pytest.mark.slow
 def test_a_shrunk_scenario_still_refers_to_the_compose_file(project, tmp_path):
     text = '  a: {image: app, scale: 2, command: ["[ -e /pid ] && echo stale; : > /pid; sleep 999"]}\n  b: {image: app}'
     faults = [{"every": "500ms", "for": "100ms", "crash": {"nodes": "all", "disk": "keep"}}]
@@ -168,7 +167,6 @@ def test_a_shrunk_scenario_still_refers_to_the_compose_file(project, tmp_path):
     assert (result.verdict, len(result.fired), len(result.servers)) == ("fail", 1, 2)
 
 
-@pytest.mark.slow
 def test_a_new_scenario_runs_as_it_is_written(project, debian):
     project('  cache: {image: "redis:7", restart: always, ports: [7000:6379]}')
     assert main(["new", "--compose", "compose.yaml"]) == 0
@@ -176,7 +174,6 @@ def test_a_new_scenario_runs_as_it_is_written(project, debian):
     assert (result.verdict, bool(result.fired), bool(result.counts.ok)) == ("pass", True, True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("mistake", "verdict"), [("none", "pass"), ("read-modify-write", "fail")])
 def test_payments_runs_from_its_compose_file(project, debian, mistake, verdict):
     changes = {"systems.api.parameters.environment.MISTAKE": mistake, "workload.rate": "60/s"}
@@ -205,7 +202,6 @@ def call():
 OWN_BUNDLE = "import requests; print(requests.get('https://api.pay.test').text.strip())"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "caller",
     [
@@ -226,7 +222,6 @@ def test_nodes_trust_a_stub_under_its_real_name(debian, tmp_path, caller):
     assert run(result.loaded).fingerprint == result.fingerprint
 
 
-@pytest.mark.slow
 def test_the_guide_finds_its_bug_and_its_remedy_works(project, debian, capsys):
     page = (ROOT / "docs/containers.md").read_text().partition("## With a client of your own")[2]
     statuses = []
@@ -257,7 +252,6 @@ def test_a_worker_runs_the_project_as_the_submitter_has_read_it(project, monkeyp
     assert verdicts == [False, True]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("image", ["postgres:15", "redis:7"])
 def test_a_recipe_takes_its_server_from_an_image(debian, image):
     system = {"model": image.partition(":")[0], "nodes": 1, "parameters": {"container": image}}

@@ -33,7 +33,6 @@ def verdict_of(result):
     return next(one for one in result.checks if one.check == "test-commands")
 
 
-@pytest.mark.slow
 def test_the_seed_schedules_the_commands_by_the_rules(tmp_path):
     names = (
         "first_a first_b parallel_driver_a serial_driver_a singleton_driver_a anytime_a eventually_a finally_a helper_a"
@@ -115,7 +114,6 @@ def test_a_singleton_that_needs_a_shell_is_refused(tmp_path, line):
     with_commands(tmp_path, {}, singleton=f'sh -c "{line}" ^Test$ \\;')
 
 
-@pytest.mark.slow
 def test_shrinking_removes_commands(tmp_path):
     commands = {
         "first_x": "true",

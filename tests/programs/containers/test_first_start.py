@@ -115,7 +115,6 @@ def test_a_wiped_disk_is_initialised_again(tmp_path):
     assert first != second
 
 
-@pytest.mark.slow
 def test_each_input_renews_it_and_nothing_else_does(tmp_path, simulated):
     (tmp_path / "init/sub").mkdir(parents=True)
     (script := tmp_path / "init/sub/1.sh").write_text("echo 1")
@@ -170,7 +169,6 @@ while True:
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("syncs", "runs"), [("1", []), ("", ["got row"])])
 def test_a_job_whose_work_stays_in_memory_runs_every_time(tmp_path, debian, syncs, runs):
     def python(code, **more):
@@ -188,7 +186,6 @@ def test_a_job_whose_work_stays_in_memory_runs_every_time(tmp_path, debian, sync
     assert any("db/n1 syncs no file" in note for note in result.notes) == bool(runs)
 
 
-@pytest.mark.slow
 def test_a_container_that_needs_a_stub_starts_in_every_run(tmp_path, debian):
     systems = {
         "db": store("curl --silent --max-time 1 stub", container="debian"),
@@ -256,7 +253,6 @@ simulation._simulate = lambda *given: print("simulated", file=sys.__stdout__) or
 print(sim.run("s.yaml").fingerprint)"""
 
 
-@pytest.mark.slow
 def test_processes_share_one_first_start_and_the_cache_can_move(tmp_path):
     project(tmp_path, {"db": store("for n in 1 2 3 4 5 6 7 8 9; do ls -R /etc /bin; done; echo new >> /etc/conf")})
 

@@ -189,7 +189,6 @@ def registry(tmp_path, monkeypatch):
         server.kill()
 
 
-@pytest.mark.slow
 def test_a_dask_worker_gets_the_image_by_its_digest_after_the_tag_has_moved(tmp_path, registry):
     from distributed import Client, LocalCluster
 

@@ -5,8 +5,6 @@ import pytest
 from sim import run
 from tests.programs.containers.building import lines, scenario
 
-pytestmark = pytest.mark.slow
-
 LOOKUP = """import socket
 asker = socket.socket(type=socket.SOCK_DGRAM)
 asker.connect(("127.0.0.11", 53))

@@ -209,7 +209,6 @@ WITHOUT_FEATURES = """#include_next <cpuid.h>
 """
 
 
-@pytest.mark.slow
 def test_a_seed_repeats_for_another_user_folder_environment_and_processor(tmp_path):
     files = {"reveal": compile_c(REVEALING, tmp_path).read_bytes()}
     (tmp_path / "src").mkdir()

@@ -65,7 +65,6 @@ int main(int count, char **arguments) {
 """
 
 
-@pytest.mark.slow
 def test_random_arguments_get_an_answer(tmp_path: Path) -> None:
     import_module("sim.programs.linux.kernel")  # it registers the calls
     numbers = [n for n in sorted(HANDLERS) if CALL_NAMES[n] not in SPOIL_THE_REST]

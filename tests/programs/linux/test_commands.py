@@ -88,7 +88,6 @@ def test_a_call_that_is_not_simulated_is_named_and_makes_the_run_unknown(tmp_pat
     assert [check.status for check in result.checks if check.check == "simulated"] == ["unknown"]
 
 
-@pytest.mark.slow
 def test_a_run_records_the_hashes_of_its_binaries(tmp_path: Path) -> None:
     first, second = (on_node([compile_c(f"int unused = {n}; int main() {{}}", tmp_path)]) for n in (1, 2))
     assert first.notes[0].startswith("binaries (SHA-256): program ")
@@ -184,7 +183,6 @@ def test_what_cannot_be_laid_out_ends_the_run(more: dict[str, Any], message: str
         on_node(["ls"], folder=tmp_path, **more)
 
 
-@pytest.mark.slow
 def test_placeholders_reach_names_of_files_and_the_client(tmp_path: Path) -> None:
     (tmp_path / "ip_client.py").write_text(
         "import os\nclass Client:\n    def __init__(self): print(os.environ['URL'])\n    get = put = lambda *_: None\n"
@@ -205,7 +203,6 @@ def test_setup_runs_again_when_a_file_appears_where_it_looked(script: str, tmp_p
         assert output(on_node(["cat", "out"], folder=tmp_path, setup=["sh", "-c", script])) == expected
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("own_cache")
 def test_a_damaged_image_is_made_again_and_a_whole_one_is_shared(tmp_path: Path) -> None:
     def made(folder: Path | None = None) -> list[str]:
@@ -226,7 +223,6 @@ def test_a_scenario_in_another_folder_finds_the_files_of_the_project(tmp_path: P
     assert output(on_node(["cat", "/app/conf-{index}"], folder=tmp_path / "scenarios/known_bugs")) == ["found"]
 
 
-@pytest.mark.slow
 def test_depends_on_waits_through_a_python_program_and_for_a_simulated_model(tmp_path: Path) -> None:
     (tmp_path / "idle_api.py").write_text("import time\ndef main(): time.sleep(9)\n")
     systems = {
@@ -264,7 +260,6 @@ def test_recipes_write_options_in_the_syntax_of_their_server() -> None:
         _run({"kv": {"model": "redis", "nodes": 1, "parameters": {"options": {"save": [1]}}}})
 
 
-@pytest.mark.slow
 def test_a_sweep_reuses_no_run_after_the_program_or_its_source_has_changed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

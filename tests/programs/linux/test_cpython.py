@@ -42,7 +42,6 @@ install_tests_in_module_dict(globals(), "fork")
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("subject", QUICK + SLOW if SOAK else QUICK)
 def test_only_the_expected_tests_of_cpython_fail(subject: str, tmp_path: Path) -> None:
     options = [f"--ignore={pattern}" for pattern in SPINNING]

@@ -15,7 +15,7 @@ from sim.explore.crashes.commands import CrashTest
 from sim.explore.crashes.result import CrashResult
 from tests.programs.linux.running import compile_c, needs_linux
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SOURCE = Path(__file__).with_name("store.c")
 Sim = Callable[..., tuple[int, str]]

@@ -11,7 +11,7 @@ from sim import run
 from sim.scenario.loader import load_text
 from tests.programs.linux.running import compile_c, needs_linux, on_node
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 OPPOSITE_ORDERS = r"""
     TYPE a, b;

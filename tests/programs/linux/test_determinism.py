@@ -16,7 +16,7 @@ from sim.world.crash_site import ModelCrash
 from tests.campaign import SOAK
 from tests.programs.linux.running import compile_c, needs_linux, on_node, output
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 DRAW = r"""
 void draw(void) {

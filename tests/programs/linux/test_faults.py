@@ -90,7 +90,6 @@ def test_stores_through_a_mapping_are_durable_after_msync(disk: str, kept: str, 
     assert output(on_node([compile_c(source, tmp_path)], faults=[crash(disk)])) == ["", kept]
 
 
-@pytest.mark.slow
 def test_a_kill_can_land_between_two_file_calls(tmp_path: Path) -> None:
     source = """int main() {
         struct stat info;
@@ -114,7 +113,6 @@ def test_a_clock_jump_ends_a_wait_on_the_wall_clock_only(tmp_path: Path) -> None
     assert output(on_node([binary], faults=[jump])) == ["clock 0 at 2", "clock 1 at 50"]
 
 
-@pytest.mark.slow
 def test_a_program_runs_while_its_clock_is_frozen(tmp_path: Path) -> None:
     source = 'int main() { for (int i = 0; i < 9000; i++) getppid(); puts("done"); }'
     freeze = {"at": "6ms", "for": "10s", "clock": {"nodes": "n1", "freeze": True}}
@@ -157,7 +155,6 @@ int main() {
 }"""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("-static",)])
 def test_the_seed_decides_races_and_everything_else(options: tuple[str, ...], tmp_path: Path) -> None:
     binary = compile_c(RACE, tmp_path, *options)
@@ -167,7 +164,6 @@ def test_the_seed_decides_races_and_everything_else(options: tuple[str, ...], tm
     assert len({output(result)[0] for result in runs}) > 1
 
 
-@pytest.mark.slow
 def test_the_doctor_names_the_first_call_that_differs(tmp_path: Path) -> None:
     (tmp_path / "input").write_text("one")
     baseline = on_node(["sh", "-c", "sleep 1; cat /app/input > copy"], folder=tmp_path)

@@ -61,7 +61,6 @@ def test_kill_finds_a_process_by_its_command_line_in_a_container_too():
     assert output(under_container_profile(lambda: on_node(command, faults=[fault])))[-1] == "137"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "prefix",
     [

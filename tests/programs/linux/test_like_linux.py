@@ -12,7 +12,7 @@ from sim.programs.linux.x86_64.abi import CALL_NAMES, CALL_NUMBERS
 from tests.campaign import SOAK
 from tests.programs.linux.running import PROBES, compile_c, needs_linux, on_linux, on_node, output
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SUBJECTS = sorted(file.stem for file in PROBES.glob("*.c") if "random" not in file.stem)
 ONLY_ON_A_NODE = {

@@ -39,7 +39,6 @@ def failures(result):
     return {check["name"]: check["detail"] for check in result["checks"] if check["verdict"] == "fail"}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "check"),
     [
@@ -65,7 +64,6 @@ def test_a_workload_passes_nodes_that_share_their_state_and_fails_those_that_do_
         load(f"runs/maelstrom-{workload}-store/scenario.yaml", (f"expect={{violates: {check}}}",))  # as `shrink` does
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(SCENARIOS.glob("*.yaml")), ids=lambda file: file.stem)
 def test_a_shipped_scenario_ends_as_it_expects(file):
     result = run(file)
@@ -73,7 +71,6 @@ def test_a_shipped_scenario_ends_as_it_expects(file):
     assert not [note for note in result.notes if "never acted" in note]
 
 
-@pytest.mark.slow
 def test_gossip_survives_every_fault_that_keeps_memory_and_its_saved_scenario_repeats_the_run(maelstrom):
     faults = "--nemesis partition,pause,loss,duplicate,reorder,clock --latency 20 --latency-dist exponential"
     status, result = maelstrom(f"-w broadcast --bin gossip.py --node-count 3 {SHORT} {faults}")
@@ -83,14 +80,12 @@ def test_gossip_survives_every_fault_that_keeps_memory_and_its_saved_scenario_re
     assert [line for _, node, line in again.printed if node == "n2"] == ["n2 starts"]
 
 
-@pytest.mark.slow
 def test_a_partition_loses_what_is_gossiped_once(maelstrom):
     status, result = maelstrom(f"-w broadcast --bin gossip.py --node-count 2 {SHORT} --nemesis partition -- --once")
     assert status == 1
     assert "missed the lost element" in failures(result)["set-full"]
 
 
-@pytest.mark.slow
 def test_the_figures_are_those_of_a_line_of_three_nodes(maelstrom):
     _, result = maelstrom(f"-w broadcast --bin gossip.py --node-count 3 --topology line --latency 100 {SHORT}")
     again = run("runs/maelstrom-broadcast-gossip/scenario.yaml", checks_enabled=False)
@@ -100,7 +95,6 @@ def test_the_figures_are_those_of_a_line_of_three_nodes(maelstrom):
     assert 150 < int(notes["stable latencies"].rpartition(" ")[2].removesuffix("ms")) <= 200
 
 
-@pytest.mark.slow
 def test_a_killed_node_gets_its_setup_again_and_requests_fail_meanwhile(maelstrom):
     options = f"-w broadcast --bin store.py --node-count 1 {SHORT} --nemesis kill --nemesis-interval 0.5"
     status, result = maelstrom(f"{options} --availability total -- lin-kv")
@@ -122,7 +116,6 @@ def test_a_request_waits_for_the_setup_of_its_receiver_but_not_for_ever(maelstro
         assert [round(t_ns, -8) // 10**6 for t_ns, _, line in printed if "ping" in line] == [wait_ms]
 
 
-@pytest.mark.slow
 def test_a_byzantine_node_changes_a_field_of_json():
     faults = "faults=[{at: 1s, byzantine: {nodes: n0, mutate: {field: messages, chance: 100%, limit: 1000}}}]"
     history = run(load(SCENARIOS / "gossip.yaml", (faults,))).history
@@ -130,7 +123,6 @@ def test_a_byzantine_node_changes_a_field_of_json():
     assert wrong == {"c1"}
 
 
-@pytest.mark.slow
 def test_a_run_that_ends_before_the_final_reads_is_unknown():
     result = run(load(SCENARIOS / "gossip.yaml", ("duration=3.5s", "settle=0s", "systems.cluster.nodes=2")))
     assert (result.verdict, result.checks[0].check) == ("unknown", "set-full")
@@ -183,7 +175,6 @@ def test_only_a_definite_error_fails_an_operation(maelstrom, code, outcome):
     assert run("runs/maelstrom-echo-node/scenario.yaml").history.ops[0].outcome == outcome
 
 
-@pytest.mark.slow
 def test_a_register_that_holds_what_nobody_wrote_fails_without_advice_for_another_command(maelstrom):
     Path("store.py").write_text(Path("store.py").read_text().replace("state.get(str(key))", "state.get(str(key), '')"))
     status, result = maelstrom(f"-w txn-rw-register --bin store.py lin-kv -n a {SHORT}")
@@ -192,7 +183,6 @@ def test_a_register_that_holds_what_nobody_wrote_fails_without_advice_for_anothe
     assert "--initial" not in str(result)
 
 
-@pytest.mark.slow
 def test_the_deepest_value_and_the_engines_own_types_pass_through_an_explanation(maelstrom, capsys):
     reply = answer(f""""type":"echo_ok","echo":{'{"a":' * 64}1{"}" * 64}""")
     odd = "".join(f"""echo '{{"src":"n0","dest":"c1","body":{{"type":"{kind}"}}}}'; """ for kind in ("Ask", "Answer"))

@@ -13,7 +13,7 @@ from sim.scenario.loader import load_text
 from tests.campaign import SOAK
 from tests.programs.linux.running import compile_c, needs_linux, on_node, output
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SOURCE = Path(__file__).with_name("power_cuts.c")
 MISTAKES, FORGIVEN_BY_EXT4, SOUND, WITHOUT_CRASH = (

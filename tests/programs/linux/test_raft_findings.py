@@ -9,7 +9,7 @@ from tests.campaign import soak_only
 from tests.programs.linux.running import needs_linux
 from tests.programs.linux.test_servers import assert_as_expected
 
-pytestmark = [pytest.mark.slow, needs_linux, soak_only]
+pytestmark = [needs_linux, soak_only]
 
 FOLDER = Path(__file__).parents[3] / "scenarios" / "findings" / "raft"
 

@@ -100,7 +100,6 @@ def test_a_run_leaves_no_process_and_no_descriptor() -> None:
     assert state() == before
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT])
 def test_no_process_outlives_the_simulator(number: int, tmp_path: Path) -> None:
     compile_c("int main() { fork(); for (;;) sleep(1); }", tmp_path)

@@ -17,7 +17,7 @@ from tests.campaign import soak_only
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import need_installation
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 FOLDER = Path(__file__).parents[3] / "scenarios" / "servers"
 BINARIES = {"redis": "redis-server", "postgres": "initdb", "etcd": "etcd", "nats": "nats-server"}
@@ -28,6 +28,11 @@ COSTLY = (
     *REPORTS, "kafka-acks-one", "kafka-power-cut", "kafka-unclean-election", "mongodb-rollback", "mongodb-stale-reads",
     "rabbitmq-no-confirms", "rabbitmq-swarm",
 )  # fmt: skip
+
+
+def case_of(name: str) -> object:
+    is_large = name.partition("-")[0] not in BINARIES
+    return pytest.param(name, marks=[soak_only] if name in COSTLY else [pytest.mark.nightly] if is_large else [])
 
 
 def path_of(name: str) -> Path:
@@ -44,12 +49,12 @@ def assert_as_expected(scenario: LoadedScenario) -> None:
     assert result.as_expected, (result.checks, result.notes)
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=[soak_only] * (name in COSTLY)) for name in NAMES])
+@pytest.mark.parametrize("name", [*map(case_of, NAMES)])
 def test_a_scenario_does_what_it_expects_and_passes_with_its_remedy(name: str) -> None:
     assert_as_its_comments_say(path_of(name))
 
 
-@pytest.mark.parametrize("name", ADMINS)
+@pytest.mark.parametrize("name", [*map(case_of, ADMINS)])
 def test_each_administrative_operation_of_a_recipe_succeeds(name: str) -> None:
     scenario = load(path_of(name))
     (system,) = scenario.scenario.systems.values()

@@ -23,7 +23,7 @@ from sim.world.units import MS, SECOND
 from tests.programs.containers.building import in_container
 from tests.programs.linux.running import compile_c, needs_linux, on_node, output
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 EAGER = {"places": "atomics", "longest": "30ms", "share": "100%"}
 BUSY = r"""

@@ -17,7 +17,6 @@ FOLDER = Path(__file__).parents[3] / "scenarios" / "stores"
 IS_INSTALLED = {"sqlite": shutil.which("sqlite3"), "leveldb": os.path.exists("/usr/include/leveldb/c.h")}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(FOLDER.glob("*.yaml")), ids=lambda file: file.stem)
 def test_a_scenario_fails_and_passes_with_its_remedy(file: Path) -> None:
     if not IS_INSTALLED[file.stem.partition("-")[0]]:

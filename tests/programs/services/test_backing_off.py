@@ -5,8 +5,6 @@ import pytest
 from sim.world.units import SECOND
 from tests.programs.services.running import lines, system, verdict
 
-pytestmark = pytest.mark.slow
-
 SERVER = """
     import os, sys, time
 

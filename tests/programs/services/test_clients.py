@@ -57,7 +57,6 @@ def with_verify(body, prefix=""):
     )
 
 
-@pytest.mark.slow
 def test_the_methods_are_the_verbs_and_the_history_has_the_drawn_arguments(project):
     project.write(shop=SHOP)
     result = project.run(**SCENARIO)
@@ -69,7 +68,6 @@ def test_the_methods_are_the_verbs_and_the_history_has_the_drawn_arguments(proje
     assert [op.arg["amount"] for op in run(result.loaded, 2).history.ops if op.f == "checkout"][:9] != amounts[:9]
 
 
-@pytest.mark.slow
 def test_a_failed_assert_is_a_violation_with_its_place_and_values_and_it_shrinks(project):
     project.write(shop=SHOP)
     result = project.run(**SCENARIO, faults=CRASH)
@@ -84,7 +82,6 @@ def test_a_failed_assert_is_a_violation_with_its_place_and_values_and_it_shrinks
     assert [len(entry["operations"]) for entry in smallest.data["workload"]] == [1]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "prefix", "status", "detail"),
     [
@@ -108,7 +105,6 @@ def test_only_a_verify_that_asserts_and_returns_passes(project, body, prefix, st
     assert detail in verdict(result, "verify").detail
 
 
-@pytest.mark.slow
 def test_verify_runs_after_the_workload_has_ended_early(project):
     project.write(shop=SHOP)
     result = project.run(**SCENARIO | {"workload": {"operations": [{"at": "0.5s", "checkout": ["k0", "x"]}]}})
@@ -116,7 +112,6 @@ def test_verify_runs_after_the_workload_has_ended_early(project):
     assert verdict(project.run(**SCENARIO | {"workload": []}), "verify").undecided
 
 
-@pytest.mark.slow
 def test_a_run_with_drawn_arguments_is_saved_and_its_page_has_output_requests_and_faults(project):
     project.write(shop=SHOP)
     project.load(**SCENARIO, faults=CRASH)
@@ -127,7 +122,6 @@ def test_a_run_with_drawn_arguments_is_saved_and_its_page_has_output_requests_an
     assert '"amount"' in (project.folder / "runs/service/1/history.jsonl").read_text()
 
 
-@pytest.mark.slow
 def test_a_verify_that_the_source_does_not_show_is_not_skipped_in_silence(project):
     project.write(shop=SHOP.replace("def verify", "def _verify") + "    Client.verify = Client._verify\n")
     with pytest.raises(Exception, match="does not show its method `verify`"):
@@ -140,7 +134,6 @@ def test_a_misspelt_verb_is_refused_before_the_run(project):
         project.load(**SCENARIO | {"workload": {"mix": {"chekout": 1}}})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
@@ -181,7 +174,6 @@ def run_client(project, body, base="", **workload):
     return project.run(systems=systems, duration="1s", workload={"clients": 1, "rate": "20/s", **workload})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("base", "body"),
     [
@@ -201,13 +193,11 @@ def test_a_verify_that_would_not_be_called_is_refused_if_there_is_no_data_type(p
         run_client(project, ["def buy(self): pass", "def verify(self, ops): pass"])
 
 
-@pytest.mark.slow
 def test_a_blocking_verb_times_out_beside_an_async_verify(project):
     body = ["def buy(self): time.sleep(99)", "async def verify(self, history): assert len(history) > 3"]
     assert verdict(run_client(project, body, timeout="50ms"), "verify").status == "pass"
 
 
-@pytest.mark.slow
 def test_a_verb_gets_the_arguments_that_it_can_take(project):
     body = [
         "@staticmethod", "def a(): pass", "@staticmethod", "def b(key, value): pass", "def c(self, key, /): pass",
@@ -353,7 +343,6 @@ def test_a_server_is_told_what_cannot_be_recorded(project, arg, found):
         project.run(systems={"s": system(main="own_load:main")})
 
 
-@pytest.mark.slow
 def test_a_client_that_restarts_repeats_no_unique_value(project):
     project.write(shop=SHOP)
     result = project.run(**SCENARIO, faults=[{"at": "1s", "for": "10ms", "crash": {"nodes": "c1", "disk": "keep"}}])
@@ -370,7 +359,6 @@ def test_the_asserts_of_a_library_beside_the_client_prove_nothing(project, modul
     assert verdict(result, "verify").status == status
 
 
-@pytest.mark.slow
 def test_a_library_that_verify_does_not_import_leaves_the_fingerprint(project):
     project.write(own="assert True")
     body = [*BUYER, "def verify(self, history):", " import own"]

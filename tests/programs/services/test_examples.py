@@ -14,7 +14,7 @@ from tests.campaign import soak_only
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers, verdict
 
-pytestmark = [pytest.mark.slow, needs_linux, needs_servers]
+pytestmark = [needs_linux, needs_servers]
 
 ROOT = Path(__file__).parents[3]
 FOLDER = ROOT / "scenarios" / "services"

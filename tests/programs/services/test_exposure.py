@@ -15,7 +15,7 @@ from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, system, verdict
 
 pytest_plugins = ["pytester"]
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SHOP = """
     import json

@@ -14,7 +14,7 @@ from sim.world.units import MS, SECOND
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import system, verdict
 
-pytestmark = [needs_linux, pytest.mark.slow]
+pytestmark = needs_linux
 
 APPS = "tests.programs.services.gateway_apps"
 SOURCE = Path(__file__).with_name("gateway_apps.py").read_text()

@@ -46,7 +46,6 @@ def scenario(bug, **more):
     return {"version": 3, "duration": "1s", "systems": systems, "workload": {"clients": 1, "rate": "5/s"}, **more}
 
 
-@pytest.mark.slow
 def test_the_printed_entry_accepts_its_failure_after_other_lines_have_changed(project, capsys):
     project.write(bugs=CLIENT)
     project.load(**scenario("old"))
@@ -73,7 +72,6 @@ def test_the_printed_entry_accepts_its_failure_after_other_lines_have_changed(pr
     assert "pytest.xfail" in {one.get("type") for one in ElementTree.parse("out.xml").iter("skipped")}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("bug", "status"), [("new", 1), ("none", 0)])
 def test_another_assertion_fails_and_an_entry_that_did_not_occur_is_reported(project, capsys, bug, status):
     project.write(bugs=CLIENT)
@@ -82,7 +80,6 @@ def test_another_assertion_fails_and_an_entry_that_did_not_occur_is_reported(pro
     assert "did not occur in 2 runs: verify: bugs.py" in capsys.readouterr().out
 
 
-@pytest.mark.slow
 def test_pytest_shows_a_known_failure_as_expected(pytester):
     folder = pytester.mkdir("scenarios")
     (folder / "bugs.py").write_text(CLIENT.replace("\n    ", "\n"))
@@ -92,7 +89,6 @@ def test_pytest_shows_a_known_failure_as_expected(pytester):
 
 
 @needs_linux
-@pytest.mark.slow
 def test_a_known_error_message_does_not_hide_a_later_one(project):
     head = "Traceback (most recent call last):"
     script = f'printf \'{head}\\n  File "x"\\nKeyError: 17\\nlog: {head}\\n  File "y"\\nTypeError: no\\n\'; sleep 9'
@@ -167,7 +163,6 @@ def test_any_text_survives_its_entry(text):
     assert yaml.safe_load(NamedFailure("verify", text).as_entry())[0]["failure"] == text
 
 
-@pytest.mark.slow
 def test_an_assert_in_a_helper_has_an_entry_for_each_caller(project):
     client = """
         import os
@@ -188,7 +183,6 @@ def test_an_assert_in_a_helper_has_an_entry_for_each_caller(project):
     assert new.failure != old.failure
 
 
-@pytest.mark.slow
 def test_a_known_failure_does_not_hide_that_another_check_is_undecided(project):
     project.write(bugs=CLIENT.replace("import time;", "print('ERROR old', flush=True); import time;"))
     given = scenario("none", checks=[{"never-prints": "ERROR"}])
@@ -199,7 +193,6 @@ def test_a_known_failure_does_not_hide_that_another_check_is_undecided(project):
 
 
 @needs_linux
-@pytest.mark.slow
 def test_explain_and_shrink_follow_the_new_failure(project):
     script = "echo ERROR old; test -e started && echo ERROR new; touch started; sleep 99"
     loaded = project.load(

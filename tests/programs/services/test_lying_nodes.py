@@ -29,7 +29,7 @@ COMMAND = {"command": "python -S /app/lying_counter.py", "ready": 80}
 
 
 @pytest.fixture(
-    params=[{"main": "lying_counter:main"}, pytest.param(COMMAND, marks=[needs_linux, pytest.mark.slow])],
+    params=[{"main": "lying_counter:main"}, pytest.param(COMMAND, marks=[needs_linux])],
     ids=["main", "command"],
 )
 def under(request, project):

@@ -17,7 +17,7 @@ from sim.world.crash_site import ModelCrash
 from tests.programs.linux.running import compile_c, needs_linux
 from tests.programs.services.running import system
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 WORKS = "int main() { for (;;) { for (volatile int i = 0; i < 300000; i++); getppid(); } }"
 STORM = """

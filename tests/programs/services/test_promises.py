@@ -43,7 +43,6 @@ def counting(project, count, program=None, **more):
     return project.load(systems={"s": system(**program, environment={"COUNT": count})}, **more)
 
 
-@pytest.mark.slow
 @BOTH
 def test_an_always_is_a_check_and_a_sometimes_is_a_landmark(project, program):
     short, middle, long = (run(counting(project, count, program), keep_trace=True) for count in (2, 4, 6))
@@ -56,7 +55,6 @@ def test_an_always_is_a_check_and_a_sometimes_is_a_landmark(project, program):
     assert failed.detail.endswith('{"count": 5}')
 
 
-@pytest.mark.slow
 def test_an_assertion_is_one_property_of_all_systems(project):
     project.write(counter=COUNTER)
     systems = {name: system(main="counter:main", environment={"COUNT": n}) for name, n in (("a", 2), ("b", 4))}
@@ -105,7 +103,6 @@ def test_an_assertion_that_is_never_flushed_is_seen_as_the_cpp_sdk_writes_it(tmp
     assert verdict(on_node([compile_c(source, tmp_path)]), "assertions").detail.endswith('{"nan": "-nan"}')
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("signal", "effect"), [("KILL", "down"), pytest.param("STOP", "paused", marks=needs_linux)])
 def test_kill_states_its_impact(project, signal, effect):
     program = {"command": "sleep 9"} if signal == "STOP" else None
@@ -115,7 +112,6 @@ def test_kill_states_its_impact(project, signal, effect):
     assert [fault.impact.effects for fault in running._injector.fired] == [(effect,)]
 
 
-@pytest.mark.slow
 @BOTH
 def test_a_fault_waits_for_a_line_of_output(project, program):
     faults = [
@@ -142,7 +138,6 @@ def test_what_no_line_can_contain_is_refused(project, output):
         counting(project, 1, faults=[{"after": {"output": output}, "pause": {}}])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "status", "detail"),
     [
@@ -176,7 +171,6 @@ def test_a_signal_reaches_only_the_chosen_process(kill, printed):
     assert bool(result.skipped) == (kill["process"] == "nothing")
 
 
-@pytest.mark.slow
 @needs_linux
 def test_the_seed_chooses_among_the_workers():
     script = "for n in 1 2; do (sleep 2 || echo $n) 2>&- & done; wait"

@@ -9,7 +9,7 @@ from sim.scenario.errors import ScenarioErrors
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, system
 
-pytestmark = [needs_linux, pytest.mark.slow]
+pytestmark = needs_linux
 
 MAIN = "tests.programs.services.provider_apps"
 

@@ -9,7 +9,7 @@ from tests.campaign import soak_only
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers, verdict
 
-pytestmark = [pytest.mark.slow, needs_linux, needs_servers, soak_only]
+pytestmark = [needs_linux, needs_servers, soak_only]
 
 FOLDER = Path(__file__).parents[3] / "scenarios" / "findings" / "queues"
 SYMPTOMS = {

@@ -49,7 +49,6 @@ def test_a_mistake_is_named(project, model, parameters, message):
 
 @needs_linux
 @needs_servers
-@pytest.mark.slow
 def test_a_migration_sees_the_earlier_ones_and_its_error_names_its_line(project):
     first = "do $$ begin\ncreate table t (a int);\n\nend $$;"
     write(project.folder, {"schema/V2__t.sql": first, "schema/V10__again.sql": "\ncreate table t (a int);"})

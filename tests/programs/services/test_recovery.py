@@ -12,7 +12,7 @@ from sim.world.units import SECOND
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import system, verdict
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SERVER = """
     import os, socket, time

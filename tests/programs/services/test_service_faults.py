@@ -11,7 +11,7 @@ from sim.world.units import MS, SECOND
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, system
 
-pytestmark = [needs_linux, pytest.mark.slow]
+pytestmark = needs_linux
 
 TALK = """
     import socket, socketserver, time

@@ -28,7 +28,7 @@ from tests.programs.containers.test_composer import with_commands
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import needs_servers, system
 
-pytestmark = [needs_linux, pytest.mark.slow]
+pytestmark = needs_linux
 
 FACTS = attrgetter("fingerprint", "verdict", "printed", "plan", "notes", "warnings", "steps", "reproduce")
 STORE = """

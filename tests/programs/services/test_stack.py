@@ -91,7 +91,6 @@ def serve(project, source, driver, faults=(), **program):
     )  # fmt: skip
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "source", "driver"),
     [
@@ -110,13 +109,11 @@ def test_a_killed_worker_is_replaced_and_nothing_acknowledged_is_lost(project, c
     assert killed not in later
 
 
-@pytest.mark.slow
 def test_a_python_main_uses_a_database_that_is_a_command(project):
     result = serve(project, FASTAPI, "asyncpg", main="web:app")
     assert (result.verdict, verdict(result, "verify").status) == ("pass", "pass"), result.notes
 
 
-@pytest.mark.slow
 def test_a_node_finds_current_bytecode_for_modules_that_the_host_never_compiled(project):
     script = "import lib, os; print(lib.VALUE, os.path.exists(lib.__cached__), os.listdir('/app').count('__pycache__'))"
     program = system(command=["python", "-c", script], environment={"PYTHONPATH": "/app"}, supervisor="never")

@@ -188,7 +188,6 @@ PSYCOPG = """
 """
 
 
-@pytest.mark.slow
 @needs_servers
 @pytest.mark.parametrize(("commit", "status"), [("on", "pass"), ("off", "fail")])
 def test_a_client_can_use_psycopg(project, commit, status):
@@ -203,7 +202,6 @@ def test_a_client_can_use_psycopg(project, commit, status):
     assert (result.verdict, verdict(result, "verify").status) == (status, status)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["", "async "])
 def test_a_client_as_a_command_times_out_and_repeats(project, kind):
     wait = "await asyncio.sleep(5)" if kind else "time.sleep(5)"

@@ -1,12 +1,10 @@
 """An ordinary test suite may fail during a fault, but must pass when the faults are over."""
 
-import pytest
-
 from sim.execution.known import named_failures
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines, system, verdict
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SERVER = """
     import os, time

@@ -17,7 +17,7 @@ from sim.world.units import MS, SECOND
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import lines
 
-pytestmark = [pytest.mark.slow, needs_linux]
+pytestmark = needs_linux
 
 SLOW = {
     "model": "program",

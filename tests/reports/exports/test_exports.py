@@ -46,7 +46,6 @@ NEEDED = {
 """Phase -> what the format asks for beside name, time, process and thread."""
 
 
-@pytest.mark.slow
 def test_perfetto_events_have_what_their_phase_asks_for(recording: Recording) -> None:
     events = trace_events(recording)
     assert {str(one["ph"]) for one in events} <= set(NEEDED)
@@ -60,7 +59,6 @@ def test_perfetto_events_have_what_their_phase_asks_for(recording: Recording) ->
             assert all(number(value) >= 0 for value in one["args"].values())  # type: ignore[attr-defined] # JSON
 
 
-@pytest.mark.slow
 def test_perfetto_flows_pair_and_begin_and_end_in_a_span(recording: Recording) -> None:
     spans = defaultdict(set)
     for one in trace_events(recording):
@@ -79,7 +77,6 @@ def test_perfetto_flows_pair_and_begin_and_end_in_a_span(recording: Recording) -
             assert number(one["ts"]) in spans[one["pid"], one["tid"]]
 
 
-@pytest.mark.slow
 def test_perfetto_arrows_hang_on_the_handlers_they_belong_to(recording: Recording) -> None:
     """Perfetto binds the end of an arrow to the topmost slice of that time, and a mark is a slice without length."""
     begun = defaultdict(list)
@@ -94,7 +91,6 @@ def test_perfetto_arrows_hang_on_the_handlers_they_belong_to(recording: Recordin
                 assert top[0]["args"]["record"] == one["id"]  # type: ignore[index] # JSON
 
 
-@pytest.mark.slow
 def test_perfetto_spans_of_a_thread_do_not_cross_and_asynchronous_ones_end(recording: Recording) -> None:
     spans = defaultdict(list)
     open_ones: dict[object, float] = {}
@@ -125,7 +121,6 @@ def shiviz_events(recording: Recording) -> list[tuple[str, dict[str, int], str]]
     return events
 
 
-@pytest.mark.slow
 def test_shiviz_clocks_count_every_event_of_a_host_once(recording: Recording) -> None:
     seen: dict[str, int] = {}
     for host, clock, text in shiviz_events(recording):
@@ -136,7 +131,6 @@ def test_shiviz_clocks_count_every_event_of_a_host_once(recording: Recording) ->
     assert 3 <= len(seen) <= len(recording.nodes)
 
 
-@pytest.mark.slow
 def test_shiviz_clocks_order_events_as_causes_do(recording: Recording) -> None:
     shown = [one for one in recording.records if one.code not in (codes.LOST, codes.FAULT)]
     clock_of = {

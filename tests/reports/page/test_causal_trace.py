@@ -2,8 +2,6 @@
 
 from dataclasses import replace
 
-import pytest
-
 from reports.page import page_of
 from reports.page.causal_trace import (
     TraceSections,
@@ -44,7 +42,6 @@ def test_the_violation_stands_before_what_led_to_it() -> None:
     assert shown.index(found.violation.text) < shown.index("What led to it") < shown.index(found.before[0].text)
 
 
-@pytest.mark.slow
 def test_of_several_events_of_one_handler_the_first_is_the_violation() -> None:
     assert arranged_at(LEADER).violation.text.startswith("n2: BecameLeader")
 
@@ -68,7 +65,6 @@ def test_each_part_of_the_causal_trace_begins_with_its_layer() -> None:
     assert not any(line.layer for line in (*found.earlier[1:], *found.before[1:]))
 
 
-@pytest.mark.slow
 def test_only_the_page_of_a_failed_run_speaks_of_a_violation() -> None:
     _, page = large()
     assert "messages are drawn" in page

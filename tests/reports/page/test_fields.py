@@ -45,7 +45,6 @@ def test_values_stay_text_and_are_cut(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "shown only up to" in page_of(recording)
 
 
-@pytest.mark.slow
 @needs_browser
 def test_the_page_shows_the_state_and_the_change_of_the_selected_message(tmp_path: Path) -> None:
     (tmp_path / "page.html").write_text(page_of(record(sim.load(LEASE), SEED, states=True)))

@@ -17,8 +17,6 @@ from sim.cli import main
 from sim.world import trace as codes
 from tests.reports.page.recordings import HOSTILE, ROOT, hostile, large, recorded, tiled
 
-pytestmark = pytest.mark.slow
-
 VOTE = "known_bugs/forgets-vote.yaml"
 STALE = "known_bugs/raft-stale-read.yaml"
 VOID = ("meta", "link", "br", "img", "input", "hr", "path")

@@ -14,7 +14,7 @@ from sim.world import trace as codes
 from tests.reports.page.browser import Browser, browsing, needs_browser
 from tests.reports.page.recordings import accused, hostile, large, lossy, recorded
 
-pytestmark = [pytest.mark.slow, needs_browser]
+pytestmark = needs_browser
 
 
 @pytest.fixture(scope="module")

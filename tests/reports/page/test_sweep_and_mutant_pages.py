@@ -20,8 +20,6 @@ from tests.explore.debugger.stage import LEASE
 from tests.reports.page.browser import Browser, browsing, needs_browser
 from tests.reports.page.recordings import BACKWARDS, HOSTILE, LONG, ROOT
 
-pytestmark = pytest.mark.slow
-
 LOSSES = ("0%", "1%", "5%")
 ELECTIONS = ("[150ms, 300ms]", "[1s, 2s]")
 KINDS = (

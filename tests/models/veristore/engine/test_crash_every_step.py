@@ -23,7 +23,6 @@ def test_the_life_of_a_store_has_at_least_as_many_steps() -> None:
     assert len(steps) > STEPS
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["lose-unsynced", "torn", "reordered", "keep"][: size(2, soak=4)])
 def test_a_crash_at_any_step_loses_nothing_acknowledged(mode: str) -> None:
     for step in range(STEPS):

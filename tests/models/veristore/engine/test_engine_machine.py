@@ -2,7 +2,6 @@
 
 from collections.abc import Coroutine
 
-import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
@@ -104,7 +103,6 @@ class Life(RuleBasedStateMachine):
         assert {key: (value, seq) for key, value, seq in pending} == stage.states[stage.engine.appended_seq]
 
 
-@pytest.mark.slow
 def test_no_life_loses_what_was_acknowledged() -> None:
     run_state_machine_as_test(
         Life, settings=settings(max_examples=120, stateful_step_count=25, deadline=None, database=None)

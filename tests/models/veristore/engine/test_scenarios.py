@@ -8,8 +8,6 @@ from models.veristore.events import Digest, RecordsDiscarded
 from sim.execution.running import Running, run
 from sim.scenario.loader import load
 
-pytestmark = pytest.mark.slow
-
 FOLDER = Path(__file__).parents[4] / "scenarios/veristore"
 MIXES = ("calm", "kill-restart", "power-cut", "torn-tail", "reordered", "disk-full", "slow-disk", "fsync-fails")
 SHORT = ("duration=2s", "settle=500ms", "expect=pass")

@@ -2,7 +2,6 @@
 
 from itertools import pairwise
 
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -19,7 +18,6 @@ MAPS = st.dictionaries(
 )
 
 
-@pytest.mark.slow
 @QUICK
 @given(MAPS, st.sampled_from([64, 128, 1024]), st.binary(max_size=6))
 def test_a_run_comes_back_as_it_was(said: dict[bytes, tuple[int, bytes | None]], block: int, begin: bytes) -> None:

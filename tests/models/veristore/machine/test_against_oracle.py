@@ -21,8 +21,6 @@ from sim import SECOND
 from .oracle import Oracle, hexdigest
 from .store import SMALL, B, Store
 
-pytestmark = pytest.mark.slow
-
 KEYS = ("a", "a/b", "a/c", "a/b/c", "b", "a0", "\u00e9/x", "\uffff", "\U0001f600")
 PREFIXES = ("", "a", "a/", "a/b", "c")
 DELIMITERS = ("", "/", "b/")
