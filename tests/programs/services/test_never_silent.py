@@ -108,7 +108,7 @@ def test_a_storm_of_messages_is_named(project):
     project.write(echoes=STORM)
     systems = {"s": system(2, main="echoes:main")}
     result = project.run(systems=systems, network={"latency": "10us"}, limits={"storm": 5000})
-    assert result.unknown_reason.startswith("a storm of messages")
+    assert result.unknown_reason.startswith("a message storm")
     assert result.unknown_reason.endswith("mostly messages Datagram between n1, n2")
 
 

@@ -128,7 +128,7 @@ def test_any_path_can_lie_on_the_disk_or_in_memory(project, path):
     assert lines(once(project, script, scenario, volumes=[path])) == ["1", "f", "1"]
     in_memory = once(project, script, scenario, tmpfs=[path])
     assert lines(in_memory) == ["1", "1"]
-    assert any(f"synced {path}/f, which lies in memory" in note for note in in_memory.notes)
+    assert any(f"synced {path}/f, which is in memory" in note for note in in_memory.notes)
 
 
 def test_a_volume_starts_with_the_hosts_files_and_those_of_setup_and_files(project):

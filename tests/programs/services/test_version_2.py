@@ -47,7 +47,7 @@ def test_the_keys_turn_one_version_into_the_other(project, slow, version, other)
         for default in DEFAULTS
         if default.since == max(version, other)
         if default.path not in ("lookups", "first_start", "seeds_per_boot")  # these need containers
-        if not default.path.startswith("tests.")
+        if not default.path.startswith(("tests.", "systems.*.parameters."))  # these need `tests`, or a model
     }
     changed, expected = loaded.with_(values), project.load(version=other, **slow)
     assert changed.scenario.model_copy(update={"version": other}) == expected.scenario
