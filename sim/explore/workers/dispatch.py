@@ -13,6 +13,7 @@ from sim.explore.row import RunSummary, dead_worker_summary
 from sim.explore.workers.pool import WorkerPool
 from sim.explore.workers.worker import TaskResult
 
+_LOSS_WAIT_S = 10
 PROGRESS_INTERVAL_S = 0.5
 """The interval of progress callbacks while no task finishes."""
 
@@ -91,7 +92,8 @@ def dispatch(
             done, _ = wait(in_flight, timeout=PROGRESS_INTERVAL_S, return_when=FIRST_COMPLETED)
             on_progress()
             if any(map(_loss_reason, done)):
-                done, _ = wait(in_flight)  # one dead worker can break the whole pool
+                # One dead worker can break the whole pool. A Dask cluster that has closed may never end a task.
+                done, _ = wait(in_flight, timeout=_LOSS_WAIT_S)
             lost_tasks = []
             for future in [submitted for submitted in in_flight if submitted in done]:
                 task = in_flight.pop(future)

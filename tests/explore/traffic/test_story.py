@@ -101,7 +101,7 @@ def test_explain_follows_the_lost_job_and_keeps_what_its_budget_allowed(saved: P
     for text in (
         "likely crash of worker/n1", "not tried pause", "the story of queue/c1.3", "GET /take/ => 200 queue/c1.3",
         "from worker.py:5 in ask", "first writes it to /data/journal", "it is no longer in journal",
-        "on worker/n1; then", "the crash of worker/n1", "ceased", "GET /take/", "just before", "worker.py:10 in work",
+        "on worker/n1; then", "the crash of worker/n1", "stopped", "GET /take/", "just before", "worker.py:10 in work",
         "lossy_queue.py:12 in main", "waits in read for pipe", "without a timeout, since", "in await_lock", "left out",
     ):  # fmt: skip
         assert text in rest

@@ -202,7 +202,7 @@ ASSERTION = json.dumps({"antithesis_setup": {"status": "complete"}})
     [
         ("echo up; sleep 9999", {}, "it has not stopped 60s after its stop signal"),
         ("echo up; sleep 9999", {"init": True}, "it does not handle SIGTERM"),
-        ("sleep 9999", {}, "it was not ready"),
+        ("sleep 9999", {}, "it did not become ready"),
         (f"echo '{ASSERTION}' > /dev/antithesis; {SERVE}", {}, "it reports `setup_complete`"),
     ],
 )

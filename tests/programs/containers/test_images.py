@@ -125,7 +125,7 @@ def test_a_layer_beyond_a_limit_is_refused(tmp_path, monkeypatch, limit):
     ("reference", "message"),
     [
         ("./none", "no such file"),
-        ("junk.tar", "no whole tar"),
+        ("junk.tar", "not a complete tar"),
         ("./", "neither index"),
         ("--all", "expected a name"),
         ("./images", "PATH:NAME, with one of: a, b"),

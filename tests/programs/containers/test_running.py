@@ -187,7 +187,7 @@ def test_pid_1_gets_the_stop_signal_only_if_it_handles_it(tmp_path, trap, init, 
         ({"command": "sh", "binds": ["nowhere:/a"]}, "there is no 'nowhere' beside the scenario"),
         ({"command": "sh", "stop_signal": "SIGTREM"}, "expected a signal"),
         ({"command": "sh", "user": "bob"}, "/etc/passwd has no 'bob'"),
-        ({"command": "sh", "volumes": "/etc/passwd"}, "/etc/passwd is no directory"),
+        ({"command": "sh", "volumes": "/etc/passwd"}, "/etc/passwd is not a directory"),
     ],
 )
 def test_a_mistake_is_named(tmp_path, parameters, message):
@@ -233,6 +233,7 @@ def test_a_seed_repeats_for_another_user_folder_environment_and_processor(tmp_pa
             done = subprocess.run(
                 command, cwd=there, env=variables, stdout=subprocess.PIPE, umask=0o077, check=False, **user
             )
+            assert b"fingerprint" in done.stdout, done.stdout
             return json.loads(done.stdout)
 
         assert run_there("0x128")["fingerprint"] == here.fingerprint
@@ -246,7 +247,7 @@ def another_environment(folder):
     subprocess.run([of_system or sys.executable, "-m", "venv", "--without-pip", folder / "env"], check=True)
     (packages,) = folder.glob("env/lib/*/site-packages")
     needed = "sim models reports simpy msgspec pydantic pydantic_core annotated_types"
-    needed += " typing_extensions typing_inspection yaml rich dotenv"
+    needed += " typing_extensions typing_inspection yaml rich dotenv h11"
     for name in needed.split():
         source = Path(importlib.util.find_spec(name).origin)
         if source.name == "__init__.py":
