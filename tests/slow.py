@@ -1,6 +1,6 @@
 """Decides which tests run in `make test`, in continuous integration, and in `make nightly`.
 
-`slow.txt` lists each test case that needs more than a second, with its measured time. `make test` skips these cases.
+`slow.txt` lists each test case that needs half a second or more, with its measured time. `make test` skips these cases.
 Continuous integration runs them, except for the nightly ones: those that need over `NIGHTLY_S`, and those with the mark
 `nightly`. Of these it runs a sample, which changes with each commit. `--record-slow` updates the list.
 """
@@ -15,7 +15,7 @@ import pytest
 
 from tests.campaign import CI, NIGHTLY
 
-SLOW_S, CLEARLY_SLOW_S, NIGHTLY_S = 1, 3, 6
+SLOW_S, CLEARLY_SLOW_S, NIGHTLY_S = 0.5, 3, 6
 TURNS = 8
 """Continuous integration runs one of this many nightly tests."""
 LIST = "tests/slow.txt"
@@ -103,7 +103,7 @@ def pytest_terminal_summary(terminalreporter, config):
         seconds |= {report.nodeid: report.cost_s for report in passed}
         files = {name: config.rootpath / name.partition("::")[0] for name in seconds}
         kept = sorted(name for name, cost_s in seconds.items() if cost_s >= SLOW_S and files[name].exists())
-        Path(config.rootpath, LIST).write_text("".join(f"{seconds[name]:.0f} {name}\n" for name in kept), "utf-8")
+        Path(config.rootpath, LIST).write_text("".join(f"{seconds[name]:.1f} {name}\n" for name in kept), "utf-8")
         return
     for report in passed:
         if report.cost_s > CLEARLY_SLOW_S and report.nodeid not in seconds:

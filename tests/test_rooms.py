@@ -114,6 +114,7 @@ def module_of(file: Path) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
 
 
+@pytest.mark.always
 def test_every_room_imports_only_from_lower_ones() -> None:
     wrong: list[str] = []
     for file in sorted([*ROOT.glob("sim/**/*.py"), *ROOT.glob("reports/**/*.py")]):

@@ -54,7 +54,8 @@ def test_the_samples_of_continuous_integration_cover_each_nightly_test_once(run)
 
 def test_a_nightly_run_has_all_tests_and_can_record_their_times(run, tmp_path):
     assert len(run("--record-slow", SEEDSTORM_NIGHTLY="1")[0]) == 5
-    assert [*read_list(tmp_path)] == ["test_it.py::test_unlisted"]
+    recorded = read_list(tmp_path)
+    assert (recorded["test_it.py::test_unlisted"] >= 60, "test_it.py::test_very_slow" in recorded) == (True, False)
 
 
 def test_the_list_names_only_tests_that_exist():

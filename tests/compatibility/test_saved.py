@@ -54,7 +54,7 @@ def test_verdicts_faults_and_operations_are_those_in_the_files(saved: Path, seed
     assert verdict.detail in html.unescape(page)
     assert record["versions"]["code"] in page
     data = page_data(page)
-    assert "needs the model's data type" in data["judged"]["note"]
+    assert "needs the model's sequential specification" in data["judged"]["note"]
     assert (len(data["faults"]), data["operations"]["total"]) == (3, sum(record["operations"].values()))
 
 

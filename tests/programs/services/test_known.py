@@ -111,7 +111,7 @@ def test_the_failures_of_a_model_can_be_known_too():
     ("more", "message"),
     [
         ({"known": [{**OLD, "check": "verfy"}]}, "known.0.check: no check named 'verfy', did you mean 'verify'"),
-        ({"known": [OLD], "expect": {"violates": "verify"}}, "expect: this would hide failures"),
+        ({"known": [OLD], "expect": {"violates": "verify"}}, "expect: `expect` would hide failures"),
     ],
 )
 def test_an_entry_that_would_mislead_is_refused(project, more, message):
