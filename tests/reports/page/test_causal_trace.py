@@ -67,7 +67,7 @@ def test_each_part_of_the_causal_trace_begins_with_its_layer() -> None:
 
 def test_only_the_page_of_a_failed_run_speaks_of_a_violation() -> None:
     _, page = large()
-    assert "messages are drawn" in page
+    assert "messages are shown" in page
     body = page[page.index("<body>") : page.index('<script type="application/json"')]
     assert "violation" not in body
 

@@ -101,7 +101,7 @@ def test_a_hundred_thousand_messages_fit_into_three_megabytes_and_the_page_says_
     assert len(page.encode()) < 3_000_000
     held = len(data_of(page)["messages"]["record"])  # type: ignore[index] # JSON
     assert MESSAGES_MAX // 2 < held < MESSAGES_MAX * 1.2
-    assert f"{held:,} of {total:,} messages are drawn" in page
+    assert f"{held:,} of {total:,} messages are shown" in page
 
 
 def test_a_sample_holds_all_that_was_lost_and_whole_chains() -> None:
