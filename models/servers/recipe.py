@@ -2,7 +2,7 @@
 
 import importlib.util
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Annotated, Any, Literal, TypeVar
 
@@ -83,6 +83,35 @@ def _with_software(own: Command, chosen: ServerSettings, name: str) -> Command:
         return own  # ours has MySQL, so MariaDB comes from PATH
 
 
+@dataclass(frozen=True)
+class _Clients:
+    """Chooses the client class of a recipe. `name` is `module:name` in the folders `clients` and `admins`.
+
+    The class in `admins` adds an administrator's operations. It is used only if a workload names one of them.
+    """
+
+    name: str
+
+    def ordinary(self, chosen: ServerSettings) -> str:
+        return chosen.client or f"{__package__}.clients.{self.name}"
+
+    @property
+    def admin(self) -> str:
+        return f"{__package__}.admins.{self.name}"
+
+    def _admin_verbs(self) -> dict[str, int]:
+        usual = read_client_class(f"{__package__}.clients.{self.name}").verbs
+        return {verb: count for verb, count in read_client_class(self.admin).verbs.items() if verb not in usual}
+
+    def verbs(self, chosen: ServerSettings, usual: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
+        return client_verbs(chosen.client, usual) if chosen.client else (usual, {**self._admin_verbs(), **usual})
+
+    def named_admin_verbs(self, chosen: ServerSettings, scripts: Sequence[Script]) -> frozenset[str]:
+        if chosen.client:
+            return frozenset()
+        return frozenset(verb for script in scripts for verb in _verbs_in(script)).intersection(self._admin_verbs())
+
+
 def _verbs_in(script: Script) -> list[str]:
     return [*script.mix] if script.literal is None else [step.verb for step in script.literal]
 
@@ -109,39 +138,25 @@ def recipe(
     `command` takes the parameters, the servers' host names and the index of one of them. `client` is `module:name` in
     the folder `clients`, and `library` is what it imports, with the name under which pip knows it. The client finds
     the host names in the variable SERVERS, and each of the recipe's own parameters in a variable of its name.
-
-    The module of the same name in the folder `admins` extends that client with an administrator's operations. It is
-    used only if a workload names one of them.
     """
-    admin = f"{__package__}.admins.{client}"
-
-    def admin_verbs() -> dict[str, int]:
-        usual = read_client_class(f"{__package__}.clients.{client}").verbs
-        return {verb: count for verb, count in read_client_class(admin).verbs.items() if verb not in usual}
-
-    def verbs_of(chosen: S, usual: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
-        return client_verbs(chosen.client, usual) if chosen.client else (usual, {**admin_verbs(), **usual})
+    clients = _Clients(client)
 
     def command_of(chosen: S, hosts: Sequence[str], index: int) -> Command:
         own = replace(command(chosen, hosts, index), cpus=chosen.cpus, strace=chosen.strace, supervisor="always")
         own = replace(own, memory_bytes=chosen.memory)
         return _with_software(own, chosen, name)
 
-    def client_of(chosen: S) -> str:
-        return chosen.client or f"{__package__}.clients.{client}"
-
     def verify(system: System[Any]) -> Verify:
-        return Verify(client_of(system.parameters) if system.scripts else system.parameters.client)
+        return Verify(clients.ordinary(system.parameters) if system.scripts else system.parameters.client)
 
     def build(system: System[Any]) -> None:
         chosen, hosts = system.parameters, [server.replace("/", "-").lower() for server in system.servers]
         hidden = _NOT_FOR_CLIENTS | (_ONLY_IF_SET - chosen.model_fields_set)
         own = {key.upper(): as_text(value) for key, value in chosen if key not in hidden}
-        if not chosen.client:
-            named = (verb for script in system.scripts for verb in _verbs_in(script))
-            system.unjudged_verbs = frozenset(named).intersection(admin_verbs())
+        system.unjudged_verbs = clients.named_admin_verbs(chosen, system.scripts)
+        entry_point = clients.admin if system.unjudged_verbs else clients.ordinary(chosen)
         put_command(
-            system, partial(command_of, chosen, hosts), admin if system.unjudged_verbs else client_of(chosen),
+            system, partial(command_of, chosen, hosts), entry_point,
             client_environment={"SERVERS": ",".join(hosts), **own}, client_as=chosen.client_as,
         )  # fmt: skip
 
@@ -164,7 +179,7 @@ def recipe(
         parameters=settings,
         spec=spec,
         verbs=verbs or PROGRAM.verbs,
-        verbs_of=verbs_of,
+        verbs_of=clients.verbs,
         checks={**PROGRAM.checks, Verify.name: verify},
         roles={"leader": leader_by_output},
         validate=validate,

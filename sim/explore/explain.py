@@ -140,6 +140,34 @@ class Explanation:
 
 
 @repeating()
+@dataclass
+class _Reruns:
+    """What the reruns of a failure have shown. The fields stay valid if an interrupt or the budget ends the reruns."""
+
+    case: SeededScenario
+    trials: FaultTrials
+    attribution: Attribution | None = None
+    with_fewest_stalls: SeededScenario | None = None
+
+    def find_necessary_faults(
+        self,
+        result: Run | None,
+        suspects: list[FiredFault],
+        tester: CandidateTester,
+        seeds: int,
+        on_progress: Callable[[str], None],
+    ) -> None:
+        self.case = case = _with_explicit_faults(self.case, result, tester)
+        fixed = case if result is None else _with_explicit_workload(case, result, tester)
+        if any(map(listed_stalls, fixed.faults)):
+            on_progress("looking for the stalls that matter")
+        self.with_fewest_stalls = fixed = fewest_stalls(fixed, tester, drops_faults=False)
+        self.trials = trials = FaultTrials(_suspects_first(fixed.faults, result, suspects))
+        left = "faults left to try: {} (Ctrl-C shows what is known)"
+        trials.decide(fixed, tester, lambda: on_progress(left.format(len(trials.undecided))))
+        self.attribution = attribute(fixed, tester, seeds)
+
+
 def explain(
     loaded: LoadedScenario,
     seed: int,
@@ -170,25 +198,17 @@ def explain(
     user_modules = own_modules_of(loaded)
     pool = open_pool(executor, user_modules)
     case = without_known(case_of(loaded, seed), result, kind)
-    attribution, trials = None, FaultTrials(list(result.plan) if result else [])
-    fewest: SeededScenario | None = None
     try:
         tester = CandidateTester(
             pool, kind, runs=budget.runs, seconds=budget.seconds, user_modules=user_modules, import_paths=import_paths
         )
+        reruns = _Reruns(case, FaultTrials(list(result.plan) if result else []))
         with suppress(OutOfBudget, KeyboardInterrupt):
             if budget.runs > 1:  # the tester gives no result for its last run
-                case = _with_explicit_faults(case, result, tester)
-                fixed = case if result is None else _with_explicit_workload(case, result, tester)
-                if any(map(listed_stalls, fixed.faults)):
-                    on_progress("looking for the stalls that matter")
-                fixed = fewest = fewest_stalls(fixed, tester, drops_faults=False)
-                trials = FaultTrials(_suspects_first(fixed.faults, result, suspects))
-                left = "faults left to try: {} (Ctrl-C shows what is known)"
-                trials.decide(fixed, tester, lambda: on_progress(left.format(len(trials.undecided))))
-                attribution = attribute(fixed, tester, seeds)
+                reruns.find_necessary_faults(result, suspects, tester, seeds, on_progress)
     finally:
         pool.close(wait=False)
+    case, trials, attribution = reruns.case, reruns.trials, reruns.attribution
     comparison = None if result is None else _compare(case, result, kind, attribution, versus)
     layer_view = layer_view_of(with_seed_choices(loaded, seed).scenario, seed)
     trace = tuple(causal_trace_of(records, verdict, layer_view))
@@ -213,7 +233,7 @@ def explain(
         trials=trials if attribution is None else None,
         findings=findings,
         origin_ns=0 if result is None else result.origin_ns,
-        stalls=() if fewest is None else stories_of(fewest),
+        stalls=() if reruns.with_fewest_stalls is None else stories_of(reruns.with_fewest_stalls),
     )
 
 
