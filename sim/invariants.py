@@ -3,6 +3,7 @@
 The decorator `sees` subscribes a method of a check to event types.
 """
 
+from sim.checks.assumptions import BrokenAssumption
 from sim.checks.bounded import Bounded, Length
 from sim.checks.check import CheckContext, NotApplicable, sees
 from sim.checks.consistency.events import ReplicaGone, ReplicaState
@@ -16,6 +17,7 @@ from sim.world.units import format_ns
 __all__ = [
     "NO_CLIENTS",
     "Bounded",
+    "BrokenAssumption",
     "CheckContext",
     "Disturbance",
     "Disturbances",

@@ -11,7 +11,7 @@ import pkgutil
 import re
 import sys
 import traceback
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property
 from importlib.metadata import entry_points
@@ -22,7 +22,8 @@ from typing import Any, Generic, Literal, Protocol, cast, get_args
 import pydantic
 from typing_extensions import TypeVar
 
-from sim.checks.check import Check
+from sim.checks.assumptions import BrokenAssumption
+from sim.checks.check import Check, RunRecord
 from sim.checks.landmark import Landmark
 from sim.deprecation import AliasedDict, aliases_in
 from sim.world.actor import Actor
@@ -75,6 +76,24 @@ class Mutant:
     """The path of a scenario that exposes the bug."""
     seeds: int = 20
     """`scenario` exposes the bug within this many seeds."""
+
+
+@dataclass(frozen=True)
+class Defaults:
+    """A model's values for the keys that a scenario omits. None and an empty mapping keep the generic default."""
+
+    nodes: int | None = None
+    parameters: Mapping[str, object] = field(default_factory=dict)
+    """Parameters as a scenario writes them, in place of the defaults of the model's `Parameters` class."""
+    rate: str | None = None
+    """The rate of a workload, such as ``2/s``."""
+    mix: Mapping[str, int] = field(default_factory=dict)
+    timeout_ns: int | None = None
+    durations_ns: Mapping[str, int] = field(default_factory=dict)
+    """How long the slow operations can take without faults.
+
+    If a workload's generic timeout would cut one short, the system takes these defaults without being asked.
+    """
 
 
 SettingsT = TypeVar("SettingsT", bound=Parameters, default=Parameters, covariant=True)
@@ -236,6 +255,19 @@ class Model:
     Such a role also selects servers that are down, and can define a zone. A name in `roles` takes precedence.
     """
     _described_build: object = field(default=None, repr=False, compare=False)
+    defaults: Callable[[Any, bool], Defaults] | None = None
+    """Takes a system's parameters and whether it has a workload. See the scenario key `systems.NAME.defaults`."""
+    assumptions: Callable[[System[Any], RunRecord], Iterable[BrokenAssumption]] = lambda _, __: ()
+    """Yields each way in which the faults of a run exceed what the model promises to tolerate."""
+    optional_checks: Mapping[str, Callable[[System[Any]], Check]] = field(default_factory=dict)
+    """Factories of the checks that run only if a scenario lists them."""
+    extensions: Mapping[str, Callable[["Model"], "Model"]] = field(default_factory=dict)
+    """By the parameter that turns it on, a function that adds an optional part's checks, roles and mutants."""
+    hides_leader_from_nemesis: bool = False
+    """Whether random faults use the role `leader` only under `defaults: model`.
+
+    A model sets this if it gets the role after its release, so that older seeds keep their faults.
+    """
 
     def __post_init__(self) -> None:
         self._share_declaration()
@@ -278,6 +310,29 @@ class Model:
         """Return the roles of a system with these `parameters:`."""
         further = self.further_roles(parameters)
         return {**self.roles, **further} if further else self.roles
+
+    def checks_with(self, listed: Collection[str]) -> dict[str, Callable[[System[Any]], Check]]:
+        """Return the factories of the checks that judge a scenario which lists these names."""
+        return {**self.checks, **{name: create for name, create in self.optional_checks.items() if name in listed}}
+
+    def extended(self, parameters: Mapping[str, object]) -> "Model":
+        """Return the model with the `extensions` that a system's ``parameters:`` turn on."""
+        name = next((name for name in self.extensions if parameters.get(name)), None)
+        return self if name is None else self._extended_models[name].extended(parameters)
+
+    @cached_property
+    def _extended_models(self) -> dict[str, "Model"]:
+        return {
+            name: replace(extend(self), extensions={key: rest for key, rest in self.extensions.items() if key != name})
+            for name, extend in self.extensions.items()
+        }
+
+    def extension_hint(self, name: str) -> str:
+        """Return a message suffix that says which parameter adds a check, role or mutant, or an empty string."""
+        for parameter, model in self._extended_models.items():
+            if name in model.checks or name in model.mutants or name in model.roles:
+                return f"; it needs `parameters: {{{parameter}: true}}`"
+        return ""
 
     def with_parameters(self, parameters: Mapping[str, object]) -> "Model":
         """Return the model with the workload operations that it supports under a system's ``parameters:``."""

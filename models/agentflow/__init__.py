@@ -12,7 +12,7 @@ from models.agentflow.invariants.landmarks import LANDMARKS
 from models.agentflow.model import MODEL
 from models.agentflow.protocol.attempt import ActivityFailed, Attempt
 from models.agentflow.protocol.decider import Decider
-from models.agentflow.protocol.engine import deploy, roles_of, validate_node_count, workers_of
+from models.agentflow.protocol.engine import default_node_count, deploy, roles_of, validate_node_count, workers_of
 from models.agentflow.protocol.example.service import Do, Ledger, Served, Service
 from models.agentflow.protocol.flow import ContinueAs, Flow, FlowFailure, Promise, StepFailure
 from models.agentflow.protocol.history import (
@@ -119,6 +119,7 @@ __all__ = [
     "Store",
     "StoreClient",
     "Worker",
+    "default_node_count",
     "deploy",
     "pack",
     "roles_of",

@@ -8,12 +8,13 @@ from models.agentflow.clients import ARGUMENT_COUNTS, FlowClient
 from models.agentflow.invariants import CHECKS
 from models.agentflow.invariants.landmarks import LANDMARKS
 from models.agentflow.mutants import MUTANTS
-from models.agentflow.protocol.engine import deploy, roles_of, validate_node_count
+from models.agentflow.protocol.engine import default_node_count, deploy, roles_of, validate_node_count
 from models.agentflow.protocol.example.parts import Parts
 from models.agentflow.protocol.example.service import Service
 from models.agentflow.protocol.example.workflows import program
 from models.agentflow.settings import Settings
-from sim import Model, System
+from models.patterns.assumptions import crashes_only
+from sim import SECOND, Defaults, Model, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -28,6 +29,10 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(FlowClient, store, script, settings))
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    return Defaults(default_node_count(settings, settings.services), rate="4/s", timeout_ns=30 * SECOND)
+
+
 MODEL = Model(
     name="agentflow",
     about="AgentFlow: event-sourced workflows; replay, retries, four timeouts, leases with fencing, signals, sagas",
@@ -35,6 +40,8 @@ MODEL = Model(
     parameters=Settings,
     verbs=ARGUMENT_COUNTS,
     validate=lambda settings, servers: validate_node_count(settings, servers, others=settings.services),
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=roles_of(service=Service),

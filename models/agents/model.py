@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from models.agentflow import ENGINE_EVENTS, EngineParts, deploy, roles_of, validate_node_count
+from models.agentflow import ENGINE_EVENTS, EngineParts, default_node_count, deploy, roles_of, validate_node_count
 from models.agents import events
 from models.agents.clients import VERBS, User
 from models.agents.invariants import CHECKS
@@ -16,7 +16,8 @@ from models.agents.protocol.parts import Parts
 from models.agents.protocol.supervisor import program
 from models.agents.protocol.vendor import Vendor
 from models.agents.settings import Settings
-from sim import Actor, Model, System
+from models.patterns.assumptions import crashes_only
+from sim import SECOND, Actor, Defaults, Model, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -45,6 +46,10 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(User, settings, layout.store, script))
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    return Defaults(default_node_count(settings, settings.services), rate="1/s", timeout_ns=10 * SECOND)
+
+
 MODEL = Model(
     name="agents",
     about="Cooperating agents: a supervisor on AgentFlow; delegation, one budget, cancellation, liars, mixed contracts",
@@ -52,6 +57,8 @@ MODEL = Model(
     parameters=Settings,
     verbs=VERBS,
     validate=lambda settings, servers: validate_node_count(settings, servers, others=settings.services),
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=roles_of(agent=Agent, gateway=Gateway, vendor=Vendor),

@@ -8,6 +8,7 @@ from models.bft import events
 from models.bft.aliases import ALIASES
 from models.bft.clients import Environment, LogClient
 from models.bft.invariants import CHECKS
+from models.bft.invariants.assumptions import broken_assumptions
 from models.bft.invariants.landmarks import LANDMARKS
 from models.bft.mutants import MUTANTS
 from models.bft.protocol.multivalued.ckps import Ckps
@@ -15,8 +16,8 @@ from models.bft.protocol.multivalued.pmvba import Pmvba
 from models.bft.protocol.multivalued.views import LeaderBasedAgreement
 from models.bft.protocol.parts import Parts
 from models.bft.protocol.party import Party
-from models.bft.settings import Settings, group_size_error
-from sim import Actor, Model, Parameters, System
+from models.bft.settings import MULTIVALUED, Settings, group_size_error
+from sim import SECOND, Actor, Defaults, Model, Parameters, System
 from sim.agreement import (
     Certified,
     CoinReleased,
@@ -87,6 +88,14 @@ def validate(parameters: Parameters, nodes: int) -> Iterable[tuple[str, str]]:
     return () if problem is None else (("nodes", problem),)
 
 
+def defaults(settings: Settings, has_clients: bool) -> Defaults:
+    """Retransmission and a journal let the protocols survive lost messages and restarts. Clients need the log."""
+    parameters: dict[str, object] = {"reliable": True, "durable": True}
+    if has_clients and settings.protocol in MULTIVALUED:
+        parameters["service"] = "log"
+    return Defaults(3 * (settings.f or 1) + 1, parameters, rate="4/s", timeout_ns=2 * SECOND)
+
+
 MODEL = Model(
     name="bft",
     about="Asynchronous Byzantine agreement: broadcasts, coins, binary, subsets, CKPS01, VABA, sMVBA, Prioritized-MVBA",
@@ -94,6 +103,8 @@ MODEL = Model(
     parameters=Settings,
     spec="kv",
     verbs={"get": 0, "put": 1, "cas": 2},  # client operations, and how many arguments each takes besides the key
+    defaults=defaults,
+    assumptions=broken_assumptions,
     checks=CHECKS,
     landmarks=LANDMARKS,  # rare situations that a scenario can require its runs to reach
     roles={"leader": leaders, "committee": committee_members},

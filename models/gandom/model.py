@@ -16,7 +16,8 @@ from models.gandom.protocol.scanner import Scanner
 from models.gandom.protocol.site.node import Site
 from models.gandom.protocol.topology import assign_roles, count_sites
 from models.gandom.settings import Settings
-from sim import Actor, Model, System
+from models.patterns.assumptions import crashes_only
+from sim import SECOND, Actor, Defaults, Model, System
 
 SITES_MIN = 2
 """Sites are the servers that sell stock. There must be the office and at least one storefront."""
@@ -64,6 +65,13 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         yield "contact", "must be longer than the interval 'sync', or peers would time out between two sync rounds"
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    """Most operations are those of customers. Orders expire, and payments are polled, within a short run."""
+    nodes = SITES_MIN + 2 + settings.admins + settings.scanners  # with a second storefront and the provider
+    mix = dict.fromkeys(ARGUMENT_COUNTS, 1) | {"order": 6, "collect": 3, "serve": 6}
+    return Defaults(nodes, {"expiry": "15s", "poll": "5s"}, rate="2/s", mix=mix, timeout_ns=5 * SECOND)
+
+
 MODEL = Model(
     name="gandom",
     about="Gandom Bakery: storefronts and office with one stock, payments, webhooks, admins' tabs, scanners",
@@ -71,6 +79,8 @@ MODEL = Model(
     parameters=Settings,
     verbs=ARGUMENT_COUNTS,  # the operations of clients, each with its number of arguments
     validate=validate,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,  # rare situations that a scenario can require its runs to reach
     roles={

@@ -17,7 +17,8 @@ from models.llm_cache.protocol.engine import Engine
 from models.llm_cache.protocol.parts import Parts
 from models.llm_cache.protocol.router import Router
 from models.llm_cache.settings import Settings
-from sim import Actor, Model, System
+from models.patterns.assumptions import crashes_only
+from sim import Actor, Defaults, Model, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -80,6 +81,11 @@ def _engine_with_longest_sequence(actors: Mapping[str, Actor]) -> list[str]:
     return [max(lengths)[1]] if lengths else []
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    engines = 3 * settings.traffic.models
+    return Defaults(settings.routers + engines, rate="1/s", timeout_ns=settings.answer_within)
+
+
 MODEL = Model(
     name="llm_cache",
     about="LLM serving: KV caches with shared prefixes, cache-aware routers, streaming, rollouts",
@@ -88,6 +94,8 @@ MODEL = Model(
     verbs={"generate": 0},  # the workload's operations, each with its number of arguments
     admin_verbs=ADMIN_VERBS,
     validate=validate,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={

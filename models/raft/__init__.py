@@ -8,6 +8,7 @@ from models.raft.aliases import ALIASES
 from models.raft.clients.session import ClientSession
 from models.raft.events import Committed, DiskReplaced
 from models.raft.invariants import CHECKS
+from models.raft.invariants.agreement import ReplicasAgree
 from models.raft.invariants.landmarks import LANDMARKS
 from models.raft.model import MODEL, leaders
 from models.raft.mutants import MUTANTS
@@ -29,6 +30,7 @@ __all__ = [
     "Machine",
     "Parts",
     "RaftNode",
+    "ReplicasAgree",
     "Settings",
     "bootstrap",
     "leaders",

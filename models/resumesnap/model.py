@@ -2,7 +2,8 @@
 
 from functools import partial
 
-from models.agentflow import ENGINE_EVENTS, EngineParts, deploy, roles_of, validate_node_count
+from models.agentflow import ENGINE_EVENTS, EngineParts, default_node_count, deploy, roles_of, validate_node_count
+from models.patterns.assumptions import crashes_only
 from models.resumesnap import events
 from models.resumesnap.aliases import ALIASES
 from models.resumesnap.clients import ARGUMENT_COUNTS, Extension, ResumeClient
@@ -15,7 +16,7 @@ from models.resumesnap.protocol.messages import ANALYZER, OUTLINER, SPEECH, SPEE
 from models.resumesnap.protocol.program import Nodes, Parts, program
 from models.resumesnap.protocol.provider import Provider
 from models.resumesnap.settings import Settings
-from sim import Model, System
+from sim import SECOND, Defaults, Model, System
 
 SERVICES = (ANALYZER, OUTLINER, SPEECH, SPEECH_FALLBACK)
 APPLICATION_NODES = 3 + len(SERVICES)
@@ -40,6 +41,15 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(ResumeClient, gateway, script, extension))
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    return Defaults(
+        default_node_count(settings, APPLICATION_NODES),
+        {"quota": 1000},
+        rate="2/s",
+        timeout_ns=settings.deadline + 10 * SECOND,
+    )
+
+
 MODEL = Model(
     name="resumesnap",
     about="ResumeSnap: a pipeline on AgentFlow over flaky services; quota, cache, hedging, breakers, one deadline",
@@ -47,6 +57,8 @@ MODEL = Model(
     parameters=Settings,
     verbs=ARGUMENT_COUNTS,  # the operations that a workload may use
     validate=partial(validate_node_count, others=APPLICATION_NODES),
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,  # situations that a scenario can require a run to reach
     roles=roles_of(gateway=Gateway, service=Provider),  # names by which faults can select nodes

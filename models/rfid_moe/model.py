@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import NamedTuple
 
+from models.patterns.assumptions import crashes_only
 from models.rfid_moe import events
 from models.rfid_moe.aliases import ALIASES
 from models.rfid_moe.clients import Client
@@ -19,7 +20,7 @@ from models.rfid_moe.protocol.node import ExpertNode
 from models.rfid_moe.protocol.parts import Parts
 from models.rfid_moe.protocol.shards import LOADING
 from models.rfid_moe.settings import Settings
-from sim import Actor, Model, System
+from sim import SECOND, Actor, Defaults, Model, System
 
 NODES_MIN = 2
 LAYERS_MAX, EXPERTS_MAX = 8, 64
@@ -136,6 +137,12 @@ ROLES: Mapping[str, Finder] = {
     },
 }
 
+
+def defaults(settings: Settings, _: bool) -> Defaults:
+    expert_nodes = 6
+    return Defaults(1 + settings.controllers + settings.dispatchers + expert_nodes, rate="4/s", timeout_ns=6 * SECOND)
+
+
 MODEL = Model(
     name="rfid_moe",
     about="RFID-MoE: a mixture of experts served from scarce VRAM, with compressed fallbacks for lost experts",
@@ -145,6 +152,8 @@ MODEL = Model(
     validate=validate,
     events=[events],
     aliases=ALIASES,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,  # situations that a scenario can require a run to reach
     roles=ROLES,

@@ -1,9 +1,10 @@
 """Defines the model `shards`, which a scenario selects with `systems: {db: {model: shards, nodes: 9}}`."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 
 from models import raft
+from models.patterns.assumptions import honest_nodes, intact_majority, intact_messages
 from models.shards import events
 from models.shards.clients import ADMIN_VERBS, VERBS, Client
 from models.shards.invariants import CHECKS, LANDMARKS
@@ -11,7 +12,8 @@ from models.shards.mutants import MUTANTS
 from models.shards.protocol.messages import MAP_GROUP
 from models.shards.protocol.server import Parts, Server
 from models.shards.settings import Settings
-from sim import Actor, Model, System
+from sim import SECOND, Actor, Defaults, Model, RunRecord, System, format_ns
+from sim.invariants import BrokenAssumption
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -41,6 +43,28 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
     yield from (("raft", f"{name}: {error}") for name, error in raft.MODEL.validate(settings.raft, replicas))
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    """One group holds the map, and two hold the shards."""
+    return Defaults(3 * settings.replicas, rate="20/s", timeout_ns=3 * SECOND)
+
+
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:
+    settings = system.parameters
+    yield from honest_nodes(record)
+    yield from intact_messages(record)
+    for group in settings.groups(system.servers):
+        yield from intact_majority(record, group)
+    nodes = (*record.servers, *record.clients)
+    if any(record.disturbances.on(node).clock_error_ns(0, record.end_ns) > settings.uncertainty for node in nodes):
+        sentence = f"a fault put a clock off by more than the `uncertainty` of {format_ns(settings.uncertainty)}"
+        yield BrokenAssumption("clock", f"{sentence}, on which the order of transactions relies")
+
+
+def _agreement(system: System[Settings]) -> raft.ReplicasAgree:
+    groups = system.parameters.groups(system.servers)
+    return raft.ReplicasAgree({f"group {number}": servers for number, servers in enumerate(groups)})
+
+
 MODEL = Model(
     name="shards",
     about="A sharded store: Raft groups, shards that split, merge and move, two-phase commit, snapshot reads",
@@ -50,6 +74,9 @@ MODEL = Model(
     verbs=VERBS,
     admin_verbs=ADMIN_VERBS,
     validate=validate,
+    defaults=defaults,
+    assumptions=broken_assumptions,
+    optional_checks={"agreement": _agreement},
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={**raft.MODEL.roles, "leader": _leaders, "placement": partial(_leaders, only=MAP_GROUP)},

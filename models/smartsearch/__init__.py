@@ -22,6 +22,7 @@ from models.smartsearch.events import (
     Recovered,
 )
 from models.smartsearch.invariants import CHECKS
+from models.smartsearch.invariants.assumptions import flushed_brokers
 from models.smartsearch.invariants.base import LogCheck
 from models.smartsearch.invariants.landmarks import LANDMARKS
 from models.smartsearch.invariants.replica_logs import ReplicaLogs
@@ -116,6 +117,7 @@ __all__ = [
     "Worker",
     "digest_of",
     "embedding_named",
+    "flushed_brokers",
     "lay_out",
     "pack",
     "paraphrase_ranks",

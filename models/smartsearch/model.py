@@ -8,6 +8,7 @@ from models.smartsearch.aliases import ALIASES
 from models.smartsearch.clients.log import LogClient, PlainConsumer
 from models.smartsearch.clients.pipeline import ADMIN_VERBS, VERBS, SearchClient
 from models.smartsearch.invariants import CHECKS
+from models.smartsearch.invariants.assumptions import broken_assumptions
 from models.smartsearch.invariants.landmarks import LANDMARKS
 from models.smartsearch.mutants import MUTANTS
 from models.smartsearch.protocol.api import Api
@@ -21,7 +22,9 @@ from models.smartsearch.protocol.log.broker import Broker
 from models.smartsearch.protocol.log.controller import Controller
 from models.smartsearch.protocol.parts import Parts
 from models.smartsearch.settings import Settings
-from sim import Actor, Model, System
+from sim import SECOND, Actor, Defaults, Model, System
+
+LOG_VERBS = {"append": 1, "read": 1}
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -77,15 +80,31 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         )
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    """Brokers sync each append, so that the log survives a power cut of all of them."""
+    workers = 2
+    mix = dict.fromkeys(LOG_VERBS, 1) if settings.only_log else {}
+    return Defaults(servers_needed(settings) + workers, {"flush": "each"}, rate="5/s", mix=mix, timeout_ns=3 * SECOND)
+
+
+def verbs_of(settings: Settings, verbs: Mapping[str, int]) -> tuple[Mapping[str, int], Mapping[str, int]]:
+    """Only the bare log has `append` and `read`. Its clients perform any other operation as a read."""
+    known = verbs if settings.only_log else {verb: count for verb, count in verbs.items() if verb not in LOG_VERBS}
+    return known, known
+
+
 MODEL = Model(
     name="smartsearch",
     about="SmartSearch: a replicated log, exactly-once ingestion on it, and retrieval by meaning",
     build=build,
     parameters=Settings,
     spec="append-log",  # the sequential specification for checking the clients' history
-    verbs={**VERBS, "append": 1, "read": 1},  # each operation, with its number of arguments besides the key
+    verbs={**VERBS, **LOG_VERBS},  # each operation, with its number of arguments besides the key
     admin_verbs=ADMIN_VERBS,
     validate=validate,
+    defaults=defaults,
+    assumptions=broken_assumptions,
+    verbs_of=verbs_of,
     checks=CHECKS,
     landmarks=LANDMARKS,  # states that a scenario can require a run to reach
     roles={

@@ -19,7 +19,6 @@ from models.stack.protocol.ports.interfaces import CallContext, CallScope, JobDe
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows import questions, rollouts
 from models.stack.protocol.workflows.leader_client import LeaderClient, WorkflowClient
-from models.stack.settings import OrganisationSettings
 from sim import MS, Actor, Message, Refused, Request, Script, Step, Timeout
 from sim.invariants import tag_of
 from sim.retries import RetryingClient
@@ -67,7 +66,7 @@ class StackClient(SearchClient):
         self._budget = self._wiring.parts.budget(self)
         self._budgeted_api = BudgetedClient(self, self._layout.api, self._settings.request_timeout, self._budget)
         settings = self._wiring.settings
-        if isinstance(settings, OrganisationSettings) and settings.read_ledger:
+        if settings.organisations and settings.read_ledger:
             anchors = [organisation.anchor for organisation in self._wiring.deployment.organisations]
             self.spawn(self._wiring.parts.ledger_reader(self, anchors).follow_ledger(settings.read_ledger))
         super().on_start()
@@ -130,7 +129,10 @@ class StackClient(SearchClient):
             while job.state not in veriflow.TERMINAL:
                 await self.sleep(POLL_INTERVAL)
                 polls += 1
-                job = await self._jobs.status(scope.child_context(f"look/{polls}"), job)
+                try:
+                    job = await self._jobs.status(scope.child_context(f"look/{polls}"), job)
+                except Refused as refusal:  # only the poll had no effect; the job may still succeed
+                    raise Timeout(refusal.reason) from None
             if job.state == veriflow.SUCCEEDED:
                 operation.ok(job.state)
         if self._wiring.settings.rollouts and job.state == veriflow.SUCCEEDED:

@@ -11,8 +11,10 @@ from models import agentflow, bft, llm_cache, raft, rfid_moe, smartsearch, tyche
 from models.stack import events
 from models.stack.aliases import ALIASES
 from models.stack.analysis.layering import StackLayering
-from models.stack.clients import CORPUS_VERBS, VERBS, StackClient
+from models.stack.clients import CORPUS_VERBS, POLL_INTERVAL, VERBS, StackClient
 from models.stack.invariants import CHECKS, LEDGER_CHECKS
+from models.stack.invariants.agreement import GroupsAgree
+from models.stack.invariants.assumptions import broken_assumptions
 from models.stack.invariants.landmarks import LANDMARKS
 from models.stack.invariants.layers.abandoned_requests import preload_liveness, serving_liveness
 from models.stack.invariants.layers.wrappers import CheckFactory, Layers, layer_checks
@@ -37,7 +39,7 @@ from models.stack.protocol.store.settings import StoreSettings
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows.leader_client import StackDecider, StackWorker
 from models.stack.settings import OrganisationSettings, StackSettings
-from sim import Actor, Event, Model, Mutant, Parameters, Script, System
+from sim import SECOND, Actor, Defaults, Event, Model, Mutant, Parameters, Script, System
 
 # Derives the event declarations and the aliases of a composed model from the models of its layers.
 
@@ -119,6 +121,11 @@ REPLICATED_STORE = Model(
     roles=raft.MODEL.roles,
     mutants=STORE_MUTANTS,
     validate=raft.MODEL.validate,
+    defaults=lambda settings, has_clients: replace(
+        veristore.defaults(settings, has_clients), nodes=(settings.voters or 3) + settings.learners
+    ),
+    assumptions=raft.MODEL.assumptions,
+    optional_checks=raft.MODEL.optional_checks,
     events=combined_events([raft.MODEL, veristore.MODEL]),
 )
 REPLICATED_STORE = with_layer_aliases(REPLICATED_STORE, [("", raft.MODEL), ("", veristore.MODEL)])
@@ -230,6 +237,7 @@ class StackBuilder:
         self._build_layer(
             "smartsearch", self._deployment.search, self._wiring.search_settings, parts, smartsearch.MODEL
         )
+        self._layers["smartsearch"].scripts = self._system.scripts  # its liveness check estimates the backlog
 
     def _build_serving(self) -> None:
         deployment, settings = self._deployment, self._settings
@@ -328,6 +336,18 @@ def validate(settings: StackSettings, servers: int) -> Iterable[tuple[str, str]]
             yield f"mixture.{name}", message
 
 
+def defaults(settings: StackSettings, _: bool) -> Defaults:
+    """A training job may wait for a GPU until other jobs have ended, so the timeout allows for several."""
+    train_ns = settings.train.high + POLL_INTERVAL
+    return Defaults(
+        parameters={"search": {"flush": "each"}},
+        rate="2/s",
+        mix={"submit": 3, "status": 1, "search": 2, "ask": 2, "train": 1},
+        timeout_ns=5 * SECOND + 2 * train_ns,
+        durations_ns={"train": train_ns},
+    )
+
+
 def _roles() -> Mapping[str, Callable[[Mapping[str, Actor]], Iterable[str]]]:
     """Return the roles that faults can target, such as `role:veristore/leader`."""
     search = {f"smartsearch/{role}": find for role, find in smartsearch.MODEL.roles.items()}
@@ -347,6 +367,7 @@ def _roles() -> Mapping[str, Callable[[Mapping[str, Actor]], Iterable[str]]]:
         **{f"preload/{role}": find for role, find in tyche.MODEL.roles.items()},
         **{f"experts/{role}": rfid_moe.MODEL.roles[role] for role in ("ledger", "dispatcher", "expert", "hottest")},
         "agreement/anchor": _select_by_type(Anchor),
+        "leader": lambda actors: _leaders(actors, of_metadata_group=False),
     }
 
 
@@ -362,7 +383,11 @@ def _busiest_engine(actors: Mapping[str, Actor]) -> Iterable[str]:
 
 def _leaders(actors: Mapping[str, Actor], *, of_metadata_group: bool) -> Iterable[str]:
     """Select the leader of the metadata group if `of_metadata_group`, else that of the object group."""
-    group = {name: actor for name, actor in actors.items() if isinstance(actor, GroupReplica)}
+    group = {
+        name: actor
+        for name, actor in actors.items()
+        if isinstance(actor, GroupReplica) and not isinstance(actor, OrgReplica)
+    }
     # If all replicas host the workflow store, there is only one group.
     is_shared = len({actor.hosts_workflow_store for actor in group.values()}) == 1
     return raft.leaders(
@@ -416,6 +441,20 @@ CHECKS_OF_LAYERS = {
     **layer_checks("serving", {**llm_cache.MODEL.checks, "liveness": serving_liveness}),
 }
 
+
+def _with_organisations(stack: Model) -> Model:
+    """Add the checks, roles and mutants of the organisations and their ledger."""
+    layers = CHECKS_OF_LAYERS | _group_checks("veristore", "metadata", *ORGANISATION_NAMES)
+    end_to_end = {name: create for name, create in stack.checks.items() if name not in layers}
+    extended = replace(
+        stack,
+        checks={**layers, **layer_checks("agreement", bft.CHECKS), **end_to_end, **LEDGER_CHECKS},
+        roles={**{f"{name}/leader": _organisation_leader(name) for name in ORGANISATION_NAMES}, **stack.roles},
+        mutants={**stack.mutants, **LEDGER_MUTANTS},
+    )
+    return with_layer_aliases(extended, LAYER_MODELS)
+
+
 STACK = Model(
     name="stack",
     about="The full stack: VeriStore and AgentFlow on Raft, SmartSearch, LLM serving, Veriflow, end-to-end checks",
@@ -427,8 +466,13 @@ STACK = Model(
     servers_needed=servers_needed,
     fixed_roles=fixed_roles,
     checks={**CHECKS_OF_LAYERS, **CHECKS},
+    optional_checks={"agreement": lambda system: GroupsAgree(deploy(system.parameters, system.servers))},
+    defaults=defaults,
+    assumptions=broken_assumptions,
+    extensions={"organisations": _with_organisations},
     landmarks=LANDMARKS,
     roles=_roles(),
+    hides_leader_from_nemesis=True,
     mutants=MUTANTS,
     layering=StackLayering,
     events=combined_events([model for _, model in LAYER_MODELS], events),
@@ -436,14 +480,11 @@ STACK = Model(
 )
 STACK = with_layer_aliases(STACK, LAYER_MODELS)
 
-_WITH_ORGANISATIONS = CHECKS_OF_LAYERS | _group_checks("veristore", "metadata", *ORGANISATION_NAMES)
 ORGANISATIONS = replace(
-    STACK,
+    _with_organisations(STACK),
     name="models.stack:ORGANISATIONS",
     about="The full stack plus four organisations that agree on a shared ledger with Prioritized-MVBA",
     parameters=OrganisationSettings,
-    checks={**_WITH_ORGANISATIONS, **layer_checks("agreement", bft.CHECKS), **CHECKS, **LEDGER_CHECKS},
-    roles={**{f"{name}/leader": _organisation_leader(name) for name in ORGANISATION_NAMES}, **STACK.roles},
+    extensions={},
     mutants=LEDGER_MUTANTS,
 )
-ORGANISATIONS = with_layer_aliases(ORGANISATIONS, LAYER_MODELS)

@@ -64,6 +64,23 @@ LAYER_DEFAULTS: dict[str, dict[str, object]] = {
 """The stack's defaults for the parameters of its layers."""
 
 
+ORGANISATION_COUNT = 4
+"""Four organisations tolerate one Byzantine member."""
+
+
+def _count_organisations(value: object) -> int:
+    if not isinstance(value, bool) and value not in (0, ORGANISATION_COUNT):
+        raise ValueError(f"expected true, which adds {ORGANISATION_COUNT} organisations, or false; found {value!r}")
+    return ORGANISATION_COUNT if value else 0
+
+
+Organisations = Annotated[
+    int,
+    pydantic.BeforeValidator(_count_organisations, json_schema_input_type=bool),
+    pydantic.PlainSerializer(bool, bool),
+]
+
+
 class StackSettings(Parameters):
     """Parameters of `model: stack`."""
 
@@ -112,6 +129,10 @@ class StackSettings(Parameters):
     """The number of different questions that clients ask. With 0, each one is a random query."""
     operator: Annotated[bool, VERSIONED] = False
     """Add a replica that has lost its disk to its Raft group again. It is true by default from version 3 on."""
+    organisations: Organisations = 0
+    """`true` adds four organisations that keep a shared ledger by Byzantine agreement. One of their anchors may lie."""
+    read_ledger: Annotated[Duration, VERSIONED] = 0
+    """How often each client reads that ledger; 0 means never. It is 1 s by default from version 3 on."""
     patience: Duration = 18 * SECOND
     """Goodput must recover within this time after all faults have healed."""
 
@@ -127,21 +148,12 @@ class StackSettings(Parameters):
     def server_counts(self) -> sizes.Size:
         return self.counts.apply_to(self.size)
 
-    @property
-    def organisations(self) -> int:
-        return 0
-
 
 class OrganisationSettings(StackSettings):
     """Parameters of `model: models.stack:ORGANISATIONS`: those of the stack, with four organisations beside it."""
 
-    read_ledger: Annotated[Duration, VERSIONED] = 0
-    """How often each client reads the shared ledger; 0 means never. It is 1 s by default from version 3 on."""
-
-    @property
-    def organisations(self) -> int:
-        """Four organisations tolerate one Byzantine member."""
-        return 4
+    organisations: Annotated[Organisations, pydantic.Field(ge=ORGANISATION_COUNT)] = ORGANISATION_COUNT
+    """This model always has them."""
 
 
 def _merge(defaults: dict[str, object], values: object) -> object:

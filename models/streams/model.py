@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
+from models.patterns.assumptions import crashes_only
 from models.smartsearch import MODEL as SMARTSEARCH
 from models.smartsearch import BecameLeader, Broker, HighWatermark, Produced, Recovered
 from models.smartsearch import Parts as LogParts
@@ -16,7 +17,7 @@ from models.streams.protocol.parts import Parts
 from models.streams.protocol.sink import Sink
 from models.streams.protocol.worker import Worker
 from models.streams.settings import SINGLE_ROLES, Cluster, Settings
-from sim import Actor, Model, System
+from sim import Actor, Defaults, Model, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -44,6 +45,10 @@ def _nodes_of(kind: type[Actor]) -> Callable[[Mapping[str, Actor]], list[str]]:
     return lambda actors: [name for name, actor in actors.items() if isinstance(actor, kind)]
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    return Defaults(settings.brokers + SINGLE_ROLES + settings.parallelism, rate="20/s")
+
+
 MODEL = Model(
     name="streams",
     about="Stream processing: event-time windows over SmartSearch's log; checkpoints, a transactional sink, rescaling",
@@ -52,6 +57,8 @@ MODEL = Model(
     verbs={"append": 0},
     admin_verbs={"rescale": 1},
     validate=validate,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import cast
 
+from models.patterns.assumptions import crashes_only
 from models.tyche import events
 from models.tyche.aliases import ALIASES
 from models.tyche.clients import Caller, ScriptedCaller
@@ -17,7 +18,7 @@ from models.tyche.protocol.controller import Controller
 from models.tyche.protocol.parts import Parts
 from models.tyche.protocol.worker import Worker
 from models.tyche.settings import Settings
-from sim import Actor, Model, Parameters, System
+from sim import Actor, Defaults, Model, Parameters, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -66,6 +67,10 @@ def validate(parameters: Parameters, servers: int) -> Iterable[tuple[str, str]]:
         yield "oracle", "the closed form is for one worker and executions of 0s in containers"
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    return Defaults(rate="1/s", timeout_ns=settings.serve_within)
+
+
 MODEL = Model(
     name="tyche",
     about="Tyche: predictive preloading of models into idle memory of a serverless cluster, with a closed-form oracle",
@@ -75,6 +80,8 @@ MODEL = Model(
     validate=validate,
     events=[events],
     aliases=ALIASES,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={  # groups of nodes that a fault can target

@@ -147,7 +147,11 @@ class FunctionEntry(Parameters):
 class Settings(Parameters):
     """Parameters of `model: tyche`. The first node is the controller, and the others are workers."""
 
-    functions: tuple[FunctionEntry, ...]
+    functions: tuple[FunctionEntry, ...] = (
+        FunctionEntry.model_validate({"name": "classify", "model": "resnet50", "arrivals": {"gap": "6s"}}),
+        FunctionEntry.model_validate({"name": "answer", "model": "bert", "arrivals": {"gap": "8s"}}),
+        FunctionEntry.model_validate({"name": "tag", "user": "u2", "model": "resnet18", "arrivals": {"gap": "5s"}}),
+    )
     policy: Policy = "tyche"
     """Decides when models are loaded and unloaded."""
     estimator: Estimator = "count"

@@ -2,7 +2,8 @@
 
 from functools import partial
 
-from models.agentflow import ENGINE_EVENTS, EngineParts, deploy, roles_of, validate_node_count
+from models.agentflow import ENGINE_EVENTS, EngineParts, default_node_count, deploy, roles_of, validate_node_count
+from models.patterns.assumptions import crashes_only
 from models.ui_navigator import events
 from models.ui_navigator.aliases import ALIASES
 from models.ui_navigator.clients import VERBS, User
@@ -13,7 +14,7 @@ from models.ui_navigator.protocol.agent import Parts, program
 from models.ui_navigator.protocol.planner import Planner
 from models.ui_navigator.protocol.web_server import WebServer
 from models.ui_navigator.settings import Settings
-from sim import Model, System
+from sim import Defaults, Model, System
 
 APPLICATION_NODES = 3
 """The browser, the planner and the web server."""
@@ -34,6 +35,14 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(User, workflow_server, script))
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    """Tasks get one minute instead of five, which shortens the settle phase that `liveness` needs."""
+    parameters = {} if {"time_max", "patience"} & settings.model_fields_set else {"time_max": "60s", "patience": "120s"}
+    return Defaults(
+        default_node_count(settings, APPLICATION_NODES), parameters, rate="1/s", timeout_ns=settings.patience
+    )
+
+
 MODEL = Model(
     name="ui_navigator",
     about="UI-Navigator: a browser agent on AgentFlow; irreversible acts once, verified on the server",
@@ -41,6 +50,8 @@ MODEL = Model(
     parameters=Settings,
     verbs=VERBS,
     validate=partial(validate_node_count, others=APPLICATION_NODES),
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=roles_of(),  # the groups of workflow engine nodes that a fault can target

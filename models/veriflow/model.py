@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
+from models.patterns.assumptions import crashes_only
 from models.veriflow import events
 from models.veriflow.aliases import ALIASES
 from models.veriflow.clients import ADMIN_VERBS, VERBS, Tenant
@@ -19,7 +20,7 @@ from models.veriflow.protocol.parts import Parts
 from models.veriflow.protocol.scheduling.scheduler import Scheduler
 from models.veriflow.protocol.storage.store import Store
 from models.veriflow.settings import Settings
-from sim import Actor, Model, System
+from sim import SECOND, Actor, Defaults, Model, System
 
 # Resolves fault targets such as `role:scheduler` to the servers of the GPU job orchestrator that have that role.
 
@@ -127,6 +128,12 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         yield "nodes", f"{problem}; GPU nodes are pairs of agent and runtime"
 
 
+def defaults(settings: Settings, _: bool) -> Defaults:
+    gpu_nodes = 4  # each has two servers: an agent and a runtime
+    mix = dict.fromkeys(VERBS, 1) | {"submit": 4, "status": 3}
+    return Defaults(control_plane_size(settings) + 2 * gpu_nodes, rate="2/s", mix=mix, timeout_ns=5 * SECOND)
+
+
 MODEL = Model(
     name="veriflow",
     about="Veriflow: GPU jobs; quotas with borrowing, gangs, preemption, one ledger, leases with fencing, watches",
@@ -135,6 +142,8 @@ MODEL = Model(
     verbs=VERBS,
     admin_verbs=ADMIN_VERBS,
     validate=validate,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=ROLES,

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
+from models.patterns.assumptions import crashes_only
 from models.veristore import events
 from models.veristore.aliases import ALIASES
 from models.veristore.clients.client import VERBS, StoreClient
@@ -14,7 +15,7 @@ from models.veristore.protocol.engine.recovery import FAULTY, READY
 from models.veristore.protocol.node import StoreNode
 from models.veristore.protocol.parts import Parts
 from models.veristore.settings import Settings
-from sim import Actor, Model, System
+from sim import Actor, Defaults, Model, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -41,6 +42,11 @@ def _in_state(state: str) -> Callable[[Mapping[str, Actor]], Iterable[str]]:
     return find
 
 
+def defaults(_: Settings, __: bool) -> Defaults:
+    """Uploads expire, and are collected, within a short run."""
+    return Defaults(parameters={"upload_ttl": "10s", "grace": "2s", "collect_every": "1s"}, rate="10/s")
+
+
 MODEL = Model(
     name="veristore",
     about="VeriStore: a crash-consistent key-value engine, and an object store on it, on one node or several",
@@ -50,6 +56,8 @@ MODEL = Model(
     verbs=VERBS,  # the operations that clients can perform
     events=[events],
     aliases=ALIASES,
+    defaults=defaults,
+    assumptions=crashes_only,
     checks={**ENGINE_CHECKS, **KV_CHECKS, **OBJECT_CHECKS, **SINGLE_NODE_CHECKS},
     landmarks={**ENGINE_LANDMARKS, **OBJECT_LANDMARKS},
     mutants=MUTANTS,

@@ -106,6 +106,10 @@ class Check:
     """The event types that `observe` receives. `sees` adds to them."""
     run_notes: tuple[str, ...] = ()
     """Warnings that `conclude` adds to the notes of the run, whatever the verdict."""
+    settle_needed_ns: int = 0
+    """A `LivenessCheck` is unknown if the settle phase is shorter than this. `settle: auto` provides it."""
+    settle_wanted_ns: int = 0
+    """The settle phase in which the check can judge all its rules. Only `settle: auto` uses this."""
     per_system: ClassVar[bool] = True
     """If true, each system of a scenario gets its own check. If false, one check sees all nodes."""
     _event_handlers: ClassVar[dict[type, tuple[str, ...]]] = {}
@@ -166,6 +170,14 @@ class Check:
         A check of properties that the program itself declares may return no verdict, or several.
         """
         return (self.conclude(record),)
+
+
+class OptionalModelCheck(Check):
+    """The entry under `checks:` for one of a model's `optional_checks`. The model creates the check itself."""
+
+    @classmethod
+    def from_scenario(cls, _: CheckContext, /) -> None:
+        return None
 
 
 @lru_cache(maxsize=4096)

@@ -29,6 +29,8 @@ class Impact:
     """The (node, file, sector number) that it damaged. None means any."""
     is_permanent: bool = False
     """Whether the effect outlasts the healing, as when a node never restarts."""
+    alters_messages: bool = False
+    """Whether corrupted messages reach their receivers."""
 
 
 _EFFECTS_BY_KIND: dict[str, tuple[Effect, ...]] = {

@@ -46,6 +46,7 @@ class Progress(Check):
     def __init__(self, within: int = 5 * SECOND) -> None:
         self.name = "eventually progress"
         self._within = within
+        self.settle_wanted_ns = 2 * within  # a client may be idle when the phase begins
 
     @classmethod
     def from_scenario(cls, _: CheckContext, /, progress: Duration) -> Self:

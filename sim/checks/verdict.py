@@ -9,6 +9,8 @@ from sim.output.card import STATUS_LABELS, html_table
 Status = Literal["pass", "fail", "unknown"]
 NO_CLIENTS: Final = "no-clients"
 """The `variant` of an idle verdict on a system without clients, such as the database behind a service."""
+NO_EXCEPTION: Final = "no-exception"
+"""The check that fails if a model raises an exception under faults that it does not claim to tolerate."""
 
 
 @dataclass(frozen=True)

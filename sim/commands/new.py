@@ -11,6 +11,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from sim.commands.model_template import scenario_for
 from sim.commands.program_templates import PROGRAM_SCENARIO, PROGRAM_TEMPLATE
 from sim.commands.service_templates import SERVICE_FILES, SERVICE_LIBRARIES
 from sim.commands.templates import MODEL_TEMPLATE, SCENARIO_TEMPLATE
@@ -28,6 +29,7 @@ def options(parser: argparse.ArgumentParser) -> None:
         "name", nargs="?", metavar="NAME", help="such as my_protocol; it becomes my_protocol.py and my_protocol.yaml"
     )
     kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--model", metavar="MODEL", help="write only a scenario for this model; NAME is optional")
     kind.add_argument("--program", action="store_true", help="write a small real program and its client instead")
     kind.add_argument("--service", action="store_true", help="write a web service on PostgreSQL, a client and a test")
     kind.add_argument("--compose", metavar="FILE", help="write a scenario for this Compose file; NAME is optional")
@@ -63,8 +65,10 @@ def execute(arguments: argparse.Namespace) -> int:
         )
     if arguments.openapi is not None:
         return _for_openapi(arguments, Path(arguments.folder or "."))
+    if arguments.model is not None:
+        return _for_model(arguments.model, name, Path(arguments.folder or "."))
     if name is None:
-        raise UsageError("expected a NAME such as my_protocol, --compose FILE or --openapi DOCUMENT")
+        raise UsageError("expected a NAME such as my_protocol, --model MODEL, --compose FILE or --openapi DOCUMENT")
     folder = Path(arguments.folder or ".")
     model, scenario = MODEL_TEMPLATE, SCENARIO_TEMPLATE
     if arguments.program:
@@ -87,9 +91,21 @@ def execute(arguments: argparse.Namespace) -> int:
     return status.PASS
 
 
+def _for_model(model: str, name: str | None, folder: Path) -> int:
+    stem = name.removesuffix(".yaml") if name else model.removesuffix(":MODEL").rpartition(":")[2].lower()
+    path = folder / f"{stem}.yaml"
+    text = scenario_for(model, str(path))
+    if os.path.lexists(path):
+        raise UsageError(f"{path} already exists")
+    _write(path.parent, {path: text})
+    print(f"  Run it  sim run {shlex.quote(str(path))}")
+    print(f"  Search  sim sweep {shlex.quote(str(path))} --seeds 50")
+    return status.PASS
+
+
 def _for_openapi(arguments: argparse.Namespace, folder: Path) -> int:
-    if arguments.program or arguments.service:
-        raise UsageError("--openapi goes alone or with --compose, not with --program or --service")
+    if arguments.program or arguments.service or arguments.model:
+        raise UsageError("--openapi goes alone or with --compose, not with --model, --program or --service")
     text, notes = _requests_from(arguments.openapi)
     name = arguments.name or "requests"
     path = folder / f"{name}.http"

@@ -136,7 +136,8 @@ def make_checks(scenario: Scenario, deployments: Sequence[Deployment]) -> list[B
     for deployment in deployments:
         model, system = deployment.model, deployment.system
         nodes = frozenset(system.factories)
-        listed = [(name, make(system)) for name, make in model.checks.items()]
+        factories = model.checks_with([entry.name for entry in scenario.checks])
+        listed = [(name, make(system)) for name, make in factories.items()]
         brought = (make() for make in system.checks)
         listed += [(own.name, own) for own in brought if not any(isinstance(check, type(own)) for _, check in listed)]
         for name, check in listed:

@@ -6,8 +6,16 @@ from datetime import date
 from functools import partial
 
 from sim.faults.selectors import Roster, resolve
-from sim.model import Model, System, find_model
-from sim.scenario.deployment import driver_name, recorded_workload, scripts, server_names, servers_for_faults
+from sim.model import Model, System
+from sim.scenario.deployment import (
+    driver_name,
+    hides_its_leader,
+    model_of,
+    recorded_workload,
+    scripts,
+    server_names,
+    servers_for_faults,
+)
 from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.roles import decrypts_https, roles_of
 from sim.scenario.schema import NetworkEntry, Scenario
@@ -43,7 +51,7 @@ def deploy(
     workloads, servers = scripts(scenario), server_names(scenario)
     deployments, folders = [], folders_near(str(local_or_bundled(path)))
     for name, entry in scenario.systems.items():
-        model = find_model(entry.model)
+        model = model_of(entry)
         parameters = model.parameters.model_validate(dict(entry.parameters))
         mutant = None if entry.mutant is None else model.mutants[entry.mutant]
         own = [replace(script, now=now, origin=origin) for script in workloads[name]]
@@ -106,6 +114,17 @@ def without_spared(whole: Roster, scenario: Scenario) -> Roster:
     servers = tuple(name for names in servers_for_faults(scenario).values() for name in names)
     spared = (name for name in whole.servers if name not in servers)
     return replace(whole, servers=servers, clients=(*whole.clients, *spared))
+
+
+def for_nemesis(whole: Roster, scenario: Scenario) -> Roster:
+    """Return the roster for random faults. See `Model.hides_leader_from_nemesis`."""
+    servers = server_names(scenario)
+    hidden = {name for system, entry in scenario.systems.items() if hides_its_leader(entry) for name in servers[system]}
+
+    def role(name: str) -> tuple[str, ...]:
+        return tuple(node for node in whole.role(name) if name != "leader" or node not in hidden)
+
+    return replace(whole, role=role) if hidden else whole
 
 
 def servers_in_order(deployments: Sequence[Deployment]) -> tuple[str, ...]:

@@ -138,6 +138,8 @@ class Run:
     """When `verify` or the closing test commands began."""
     requests: tuple[ReceivedRequest, ...] = field(default=(), repr=False, compare=False)
     """The HTTP requests that external systems have received, in order."""
+    broken_assumptions: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    """For a run that has not passed, those `notes` that say how its faults exceeded what a model tolerates."""
 
     def __repr__(self) -> str:
         return f"<Run {self.scenario} seed {self.seed}: {self.verdict}, fingerprint {self.fingerprint[:16]}>"

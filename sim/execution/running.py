@@ -18,18 +18,21 @@ from operator import index
 from pathlib import Path
 from typing import TYPE_CHECKING, SupportsIndex
 
+from sim.checks.assumptions import BrokenAssumption
 from sim.checks.check import RunRecord
 from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import NO_CLIENTS, Verdict
-from sim.execution.check_setup import make_checks
-from sim.execution.deploy import Deployment, build_world, deploy, roster, servers_in_order, without_spared
+from sim.execution.check_setup import BoundCheck, make_checks
+from sim.execution.deploy import Deployment, build_world, deploy, for_nemesis, roster, servers_in_order, without_spared
 from sim.execution.exposure import FaultExposure
+from sim.execution.fault_model import assumption_notes, exception_verdict, usage_notes
 from sim.execution.known import with_known
 from sim.execution.program_phases import NeverReady, ProgramPhases
 from sim.execution.refusals import Refusals
 from sim.execution.result import Counts, FiredFault, Run, SkippedFault, meets_expectation, worst_status
 from sim.execution.storms import StormWatch
+from sim.model import describe_user_error
 from sim.scenario.choices import format_choices, with_seed_choices
 from sim.scenario.deployment import driver_name, recorded_workload
 from sim.scenario.fault_injector import FaultInjector, Fired
@@ -119,6 +122,7 @@ class Running:
         self._storm_watch = StormWatch(self.world, scenario.limits.storm if has_programs else None)
         self._work_watch = self._watch_work() if has_programs else None
         self._verify_start_ns: int | None = None
+        self._exception_verdicts: tuple[Verdict, ...] = ()
         self._has_booted = self._has_begun = False
         self.limit_message = ""
         """After `finish`, the limit that has ended the run, if one has."""
@@ -131,7 +135,9 @@ class Running:
         targets = without_spared(self._roster, self.scenario)
         self._plan = draw_plan(self.scenario, self.seed, len(targets.servers))
         external = external_servers(self.scenario)
-        self._injector = FaultInjector(self.world, self._plan, targets, self._settle_start_ns, external)
+        self._injector = FaultInjector(
+            self.world, self._plan, targets, self._settle_start_ns, external, for_nemesis(targets, self.scenario)
+        )
         systems = [item.system for item in self._deployments if item.system.runs_programs]
         self._programs = ProgramPhases(self.world, self.scenario, systems, self.seed) if systems else None
 
@@ -248,7 +254,30 @@ class Running:
             return str(error)
         except OutOfEvents as error:
             return f"{error}{self._storm_watch.culprit()}"
+        except ModelCrash as crash:
+            if not (self._checks_enabled and self._may_be_unsafe(crash.site.node)):
+                raise
+            self._exception_verdicts = (exception_verdict(crash.site),)
         return ""
+
+    def _broken_assumptions(self, deployment: Deployment) -> list[BrokenAssumption]:
+        record = self._record(History(()), frozenset(deployment.system.factories))
+        return list(deployment.model.assumptions(deployment.system, record))
+
+    def _may_be_unsafe(self, node: str) -> bool:
+        """Return whether the faults so far have broken an assumption on which the safety of this node's system rests.
+
+        The system can then be in a state that its code and its checks hold impossible. An empty name means any system.
+        """
+        deployments = (item for item in self._deployments if not node or node in item.system.factories)
+        return any(not broken.is_for_liveness for item in deployments for broken in self._broken_assumptions(item))
+
+    def _assumption_notes(self, judged: Sequence[tuple[frozenset[str], Verdict]]) -> list[tuple[str, str]]:
+        notes = []
+        for item in self._deployments:
+            verdicts = [verdict for nodes, verdict in judged if not nodes.isdisjoint(item.system.factories)]
+            notes += assumption_notes(self._broken_assumptions(item), (*self._exception_verdicts, *verdicts))
+        return notes
 
     def _run(self, after_instant: Callable[[], None] | None) -> None:
         world, scenario = self.world, self.scenario
@@ -359,12 +388,15 @@ class Running:
         if self._programs is not None:
             self._programs.note_readiness()
         history = History.from_log(world.operations.rows, _fault_times(injector.fired))
-        verdicts = self._verdicts(history)
+        judged = self._judge(history)
+        verdicts = (*(verdict for _, verdict in judged), *self._exception_verdicts, *self._refusals.verdicts())
+        assumptions = self._assumption_notes(judged)
         exposure = self._exposure()
         inconclusive, is_untested = self._why_inconclusive(limit_message, history, verdicts, exposure)
         warnings = [*self._refusals.notes(), *world.notes.items(), *((note, note) for note in self._loaded.notes)]
+        warnings += assumptions
         unhelpful = [*self._never_acted_notes(), *(note for bound in self._checks for note in bound.check.run_notes)]
-        unhelpful += self._idle_option_notes()
+        unhelpful += (*self._idle_option_notes(), *usage_notes(scenario, self._deployments, history))
         verdict = worst_status((*verdicts, *(Verdict("run", "unknown", reason) for reason in inconclusive)))
         return Run(
             scenario=scenario.name,
@@ -410,6 +442,7 @@ class Running:
             is_untested=is_untested,
             verify_start_ns=self._verify_start_ns,
             requests=tuple(world.received),
+            broken_assumptions=tuple(note for _, note in assumptions),
             origin_ns=world.origin if self._has_begun else 0,
             warnings=(
                 *((kind, note) for kind, note in warnings if kind != "binaries"),
@@ -443,21 +476,26 @@ class Running:
         is_all_else_well = not others and not any(verdict.undecided for verdict in verdicts)
         return (*missed, *others), bool(missed) and is_drawn and is_all_else_well
 
-    def _verdicts(self, history: History) -> tuple[Verdict, ...]:
+    def _judge(self, history: History) -> list[tuple[frozenset[str], Verdict]]:
+        """Return the verdicts of all checks, each with the nodes that it is about."""
         history = self._without_administration(history)
         records = {nodes: self._record(history, nodes) for nodes in {check.nodes for check in self._checks}}
-        judged = [(check, verdict) for check in self._checks for verdict in check.verdicts(records[check.nodes])]
-        verdicts = tuple(verdict for _, verdict in judged)
-        if len(
-            history
-        ):  # a system without clients, such as the database behind a service, is judged through the others
-            verdicts = tuple(
-                replace(verdict, idle=True, variant=NO_CLIENTS)
-                if _lacks_only_clients(verdict, records[check.nodes])
-                else verdict
-                for check, verdict in judged
-            )
-        return (*map(self._refusals.doubt, verdicts), *self._refusals.verdicts())
+        judged = []
+        for check in self._checks:
+            for verdict in self._verdicts_of(check, records[check.nodes]):
+                # A system without clients, such as the database behind a service, is judged through the others.
+                is_idle = len(history) and _lacks_only_clients(verdict, records[check.nodes])
+                reported = replace(verdict, idle=True, variant=NO_CLIENTS) if is_idle else verdict
+                judged.append((check.nodes, self._refusals.doubt(reported)))
+        return judged
+
+    def _verdicts_of(self, check: BoundCheck, record: RunRecord) -> list[Verdict]:
+        try:
+            return check.verdicts(record)
+        except Exception as error:
+            if not self._may_be_unsafe(min(check.nodes)):
+                raise
+            return [Verdict(check.name, "unknown", f"the check cannot follow this run: {describe_user_error(error)}")]
 
     def _without_administration(self, history: History) -> History:
         """An administrator's operations belong to no data type, so the checks do not see them."""

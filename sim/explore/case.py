@@ -8,10 +8,11 @@ from functools import cached_property
 from hashlib import blake2b
 from typing import Any
 
+from sim.faults.link import with_link_spelt_out
 from sim.scenario.choices import with_seed_choices
 from sim.scenario.loader import LoadedScenario, load_text
 from sim.scenario.overrides import apply_overrides
-from sim.scenario.schema import WHEN_KEYS
+from sim.scenario.schema import WHEN_KEYS, Scenario
 from sim.scenario.swarm import drawn_parameters, merge_parameters
 from sim.scenario.versions import fill_defaults
 from sim.scenario.yaml_text import parse
@@ -89,16 +90,32 @@ class SeededScenario:
                 entry = data["systems"][system]
                 entry["parameters"] = merge_parameters(entry.get("parameters") or {}, values)
 
-        return self.edited(change) if chosen else self
+        fixed = self.with_duration(self.duration_ns) if loaded.has_auto_settle else self
+        return fixed.edited(change) if chosen else fixed
+
+    def with_duration(self, duration_ns: int) -> "SeededScenario":
+        """Set the length of the whole run. The settle phase keeps its present length, even if it was `auto`."""
+        times = {"duration": show_exact_ns(duration_ns)}
+        if self._has_auto_settle:
+            times["settle"] = show_exact_ns(self.settle_ns)
+        return self.with_data({**self.data, **times})
+
+    @property
+    def _has_auto_settle(self) -> bool:
+        return self.data.get("settle") == "auto"
+
+    @cached_property
+    def _scenario(self) -> Scenario:
+        return self.load().scenario
 
     @property
     def duration_ns(self) -> int:
-        return DURATION.parse(self.data["duration"])
+        return self._scenario.duration if self._has_auto_settle else DURATION.parse(self.data["duration"])
 
     @property
     def settle_ns(self) -> int:
         """The length of the settle phase, which is the last part of the run and has no faults."""
-        return DURATION.parse(self.data.get("settle", "0s"))
+        return self._scenario.settle if self._has_auto_settle else DURATION.parse(self.data.get("settle", "0s"))
 
     @property
     def nodes(self) -> int:
@@ -114,6 +131,13 @@ def case_of(loaded: LoadedScenario, seed: int) -> SeededScenario:
     document = parse(loaded.text, loaded.path)
     apply_overrides(document, loaded.overrides)
     data: Any = document.data
+    # Write out what the file only implies, because the case may be edited, or saved under another name.
+    data.setdefault("name", loaded.scenario.name)
+    for name, system in loaded.scenario.systems.items():
+        if system.defaults == "model":
+            data["systems"][name]["defaults"] = "model"
+    if data.get("faults"):
+        data["faults"] = [with_link_spelt_out(entry) for entry in data["faults"]]
     if (compose := loaded.scenario.compose) is not None:  # the case lists each service, and may be saved elsewhere
         from sim.scenario.compose import find_files
 

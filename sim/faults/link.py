@@ -6,7 +6,7 @@ from typing import ClassVar
 import pydantic
 
 from sim.checks.impact import Effect, Impact
-from sim.faults.fault import Fault, FaultContext, FigureStyle, Heal, YamlOptions, log_uniform, without_option
+from sim.faults.fault import FAULTS, Fault, FaultContext, FigureStyle, Heal, YamlOptions, log_uniform, without_option
 from sim.faults.selectors import Selector, selector_for_replay
 from sim.world.distributions import Distribution, Exponential
 from sim.world.link_rule import LinkRule
@@ -20,7 +20,10 @@ _TOP_QUANTILE = 2**32 - 1
 
 
 class Link(Fault):
-    """Degrade network links. Both directions are affected, unless `both` is false."""
+    """Degrade network links. Both directions are affected, unless `both` is false.
+
+    `reorder: 30%`, `duplicate: 20%` and `loss: 5%` are short forms that affect all links of all servers.
+    """
 
     verb: ClassVar[str] = "link"
     figure_style = FigureStyle(colour="#E69F00", hatch="...")
@@ -134,7 +137,8 @@ class Link(Fault):
         delay_ns = self.latency.at(_TOP_QUANTILE) if self.latency else 0
         delay_ns += self.window * (bool(self.reorder) + bool(self.duplicate))
         effects = tuple(effect for effect, is_present in present.items() if is_present)
-        return Impact(effects, links, delay_ns_max=None if self.bandwidth or self.replay else delay_ns)
+        delay_ns_max = None if self.bandwidth or self.replay else delay_ns
+        return Impact(effects, links, delay_ns_max, alters_messages=bool(self.corrupt) and not self.checksum)
 
     def _rule(self, fault_id: str) -> LinkRule:
         latency: Distribution | None = self.latency
@@ -143,3 +147,19 @@ class Link(Fault):
             window=self.window, corrupt=self.corrupt, checksum=self.checksum, bandwidth=self.bandwidth,
             replay=self.replay, age=self.age,
         )  # fmt: skip
+
+
+def link_short_forms() -> list[str]:
+    """Return the options that stand alone as a fault of all links: `reorder: 30%` means `link: {reorder: 30%}`.
+
+    A user's own fault of such a name takes precedence.
+    """
+    return [name for name in ("reorder", "duplicate", "loss") if name not in FAULTS]
+
+
+def with_link_spelt_out(entry: YamlOptions) -> YamlOptions:
+    """Return a scenario's fault entry with its short forms written as one `link`."""
+    options = {name: entry[name] for name in link_short_forms() if name in entry}
+    if not options:
+        return entry
+    return {**{key: value for key, value in entry.items() if key not in options}, Link.verb: options}

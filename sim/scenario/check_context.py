@@ -3,14 +3,14 @@
 from functools import partial
 
 from sim.checks.check import Check, CheckContext
-from sim.model import find_model
+from sim.scenario.deployment import model_of
 from sim.scenario.emitted import may_emit
 from sim.scenario.schema import CheckEntry, Scenario
 
 
 def create_check(entry: CheckEntry, scenario: Scenario, system: str) -> Check | None:
     """Create a listed check for one of the scenario's systems. Return None if the check skips that system."""
-    model = find_model(scenario.systems[system].model)
+    model = model_of(scenario.systems[system])
     context = CheckContext(
         name=entry.name,
         model=model.name,

@@ -17,6 +17,7 @@ from sim.scenario.loader import CLEAR_CHOICES, LoadedScenario, load_text
 from sim.scenario.schema import Scenario
 from sim.scenario.stalls import drawn_processors
 from sim.scenario.user_modules import after_switch
+from sim.world.quantities import DURATION, show_exact_ns
 from sim.world.streams import Stream
 
 
@@ -45,6 +46,8 @@ def with_seed_choices(loaded: LoadedScenario, seed: int) -> LoadedScenario:
     loaded = _apply_choices(loaded, drawn_choices(loaded.scenario, seed))
     scenario = loaded.scenario
     settings = dict(drawn_settings(scenario, seed)) if scenario.nemesis is not None and scenario.nemesis.auto else {}
+    if loaded.has_auto_settle and "duration" in settings:  # loading appends the settle phase again
+        settings["duration"] = show_exact_ns(DURATION.parse(settings["duration"]) - scenario.settle)
     if scenario.seeds_per_boot > 1 and may_share_boot(scenario):
         settings["boot_seed"] = seed // scenario.seeds_per_boot
     boot_seed = settings.get("boot_seed", scenario.boot_seed)

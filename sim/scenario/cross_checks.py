@@ -5,6 +5,7 @@ last `settle` ns of its duration, all faults are healed.
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from importlib.util import find_spec
 from inspect import getattr_static
 
@@ -12,8 +13,10 @@ import pydantic
 
 from sim.checks.check import Check, NotApplicable
 from sim.checks.registry import BUILT_IN
+from sim.checks.verdict import NO_EXCEPTION
 from sim.faults.fault import FAULTS, Fault
 from sim.faults.kinds import expanded, kind_of_option, known_kinds
+from sim.faults.link import link_short_forms
 from sim.faults.selectors import selector_errors
 from sim.model import CURRENT_FOLDERS, Model, UnknownModel, describe_user_error, find_model
 from sim.output.suggestions import did_you_mean  # returns a suffix such as ", did you mean 'x'?"
@@ -23,6 +26,7 @@ from sim.scenario.deployment import (
     REQUEST_CHECKS,
     client_names,
     fixed_roles,
+    model_of,
     recorded_workload,
     runs_programs,
     server_names,
@@ -46,7 +50,7 @@ def cross_check(scenario: Scenario) -> Iterator[LocatedError]:
     models: dict[str, Model] = {}
     for name, entry in scenario.systems.items():
         try:
-            models[name] = find_model(entry.model)
+            models[name] = model_of(entry)
         except UnknownModel as error:
             hint = did_you_mean(error.name, error.known) if not error.reason else f": {error.reason}"
             yield ("systems", name, "model"), f"no model named {error.name!r}{hint}"
@@ -94,10 +98,8 @@ def validate_system(name: str, entry: SystemEntry, model: Model) -> Iterator[Loc
     if entry.cost is not None and software_of(entry) in ("actors", "maelstrom"):
         yield (*path, "cost"), f"this key applies only to real programs with sockets, found the model {entry.model}"
     if entry.mutant is not None and entry.mutant not in model.mutants:
-        yield (
-            (*path, "mutant"),
-            f"{entry.model} has no mutant {entry.mutant!r}{did_you_mean(entry.mutant, tuple(model.mutants))}",
-        )
+        hint = model.extension_hint(entry.mutant) or did_you_mean(entry.mutant, tuple(model.mutants))
+        yield (*path, "mutant"), f"{entry.model} has no mutant {entry.mutant!r}{hint}"
     try:
         parameters = model.parameters.model_validate(dict(entry.parameters))
     except pydantic.ValidationError as error:
@@ -261,8 +263,10 @@ def _validate_checks(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
     if scenario.expect.startswith("violates "):
         named.append((("expect", "violates"), scenario.expect.removeprefix("violates ")))
     for path, written in named:
-        model_checks = [name for model in models.values() for name in model.checks]
+        listed = [entry.name for entry in scenario.checks]
+        model_checks = [name for model in models.values() for name in model.checks_with(listed)]
         known = [*model_checks, *(check.name for check in created if check is not None), *BUILT_IN, "recovery"]
+        known.append(NO_EXCEPTION)
         known += ["test-commands"] if scenario.tests else []
         known += REQUEST_CHECKS if recorded_workload(scenario) else ()
         known += ["verify", "assertions", "deadlock"] if runs_programs(scenario) else []
@@ -280,7 +284,7 @@ def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
     roles += fixed_roles(scenario)
     seen: dict[str, int] = {}
     for index, entry in enumerate(scenario.faults):
-        yield from _validate_selectors(index, entry, names, roles, tuple(scenario.systems))
+        yield from _validate_selectors(index, entry, names, roles, scenario)
         if entry.when.after is not None:
             for _, message in selector_errors(entry.when.after.nodes, names, roles, tuple(scenario.systems)):
                 yield ("faults", index, "after", "node"), message
@@ -298,12 +302,27 @@ def _validate_faults(scenario: Scenario, models: dict[str, Model]) -> Iterator[L
 
 
 def _validate_selectors(
-    index: int, entry: FaultEntry, names: Sequence[str], roles: Sequence[str], systems: Sequence[str]
+    index: int, entry: FaultEntry, names: Sequence[str], roles: Sequence[str], scenario: Scenario
 ) -> Iterator[LocatedError]:
     verb = type(entry.fault).verb  # the fault's name in a scenario, such as `crash`
     for field, selector in entry.fault.selectors():
-        for _, message in selector_errors(selector, names, roles, systems):
-            yield ("faults", index, verb, field), message
+        for member, message in selector_errors(selector, names, roles, tuple(scenario.systems)):
+            role = member.partition("role:")[2]
+            hints = (_role_hint(system, role) for system in scenario.systems.values() if role)
+            hint = next(filter(None, hints), "")
+            yield ("faults", index, verb, field), f"no role {role!r}{hint}" if hint else message
+
+
+def _role_hint(entry: SystemEntry, role: str) -> str:
+    """Return a message suffix that names the parameter which would add a role, or an empty string."""
+    model = model_of(entry)
+    for parameter in model.extensions:
+        with suppress(pydantic.ValidationError):
+            parameters = model.parameters.model_validate({**entry.parameters, parameter: True})
+            size = model.servers_needed(parameters) if model.servers_needed else entry.nodes
+            if role in model.fixed_roles(parameters, [f"n{number}" for number in range(size)]):
+                return f"; it needs `parameters: {{{parameter}: true}}`"
+    return model.extension_hint(role)
 
 
 def _validate_missing_links(scenario: Scenario) -> Iterator[LocatedError]:
@@ -331,11 +350,11 @@ def _validate_zones(scenario: Scenario) -> Iterator[LocatedError]:
 def _validate_nemesis(scenario: Scenario) -> Iterator[LocatedError]:
     if scenario.nemesis is None:
         return
-    known = [verb for verb in FAULTS if verb != "call"]
+    known = [verb for verb in FAULTS if verb != "call"] + link_short_forms()
     for kind in scenario.nemesis.kinds:
         if kind not in known:
             yield ("nemesis", "kinds", kind), f"no fault named {kind!r}{did_you_mean(kind, known)}"
-        elif reason := _why_not_drawable(FAULTS[kind], wide=scenario.nemesis.wide):
+        elif kind in FAULTS and (reason := _why_not_drawable(FAULTS[kind], wide=scenario.nemesis.wide)):
             yield ("nemesis", "kinds", kind), reason
     yield from _validate_choices(scenario, scenario.nemesis)
     yield from _validate_auto(scenario.nemesis)

@@ -14,6 +14,11 @@ REQUEST_CHECKS = ("all-or-nothing", "no-double-effect", "request-ends", "healthy
 _SOFTWARE_OF_BUILDS: dict[tuple[object, int, str], Software] = {}
 
 
+def model_of(entry: SystemEntry) -> Model:
+    """Return a system's model, with the checks, roles and mutants that its parameters add."""
+    return find_model(entry.model).extended(entry.parameters)
+
+
 def server_names(scenario: Scenario) -> dict[str, tuple[str, ...]]:
     """Return the server names by system: n1, n2, ... or, with several systems, kv/n1, kv/n2, ..."""
     single_system = len(scenario.systems) == 1
@@ -62,7 +67,12 @@ def has_leader(scenario: Scenario) -> bool:
 
 
 def names_its_leader(entry: SystemEntry) -> bool:
-    return "leader" in find_model(entry.model).roles_with(entry.parameters)
+    """Return whether random faults can select the system's leader."""
+    return "leader" in model_of(entry).roles_with(entry.parameters) and not hides_its_leader(entry)
+
+
+def hides_its_leader(entry: SystemEntry) -> bool:
+    return find_model(entry.model).hides_leader_from_nemesis and entry.defaults != "model"
 
 
 def quorum_systems(scenario: Scenario) -> list[str]:

@@ -35,7 +35,8 @@ _FAULT_SYNONYMS = {
     **dict.fromkeys(("restart", "reboot"), "crash"),
     **dict.fromkeys(("stop", "freeze", "hang", "suspend"), "pause"),
     **dict.fromkeys(("delay", "slow", "latency"), "link: {latency: 20ms}"),
-    **dict.fromkeys(("drop", "loss", "lossy"), "link: {loss: 10%}"),
+    **dict.fromkeys(("drop", "lossy"), "link: {loss: 10%}"),
+    **dict.fromkeys(("lie", "liar", "malicious"), "byzantine"),
     **dict.fromkeys(("isolate", "split", "netsplit", "disconnect"), "partition"),
     **dict.fromkeys(("skew", "time"), "clock"),
 }

@@ -77,8 +77,15 @@ class FaultInjector:
     """
 
     def __init__(
-        self, world: World, plan: Plan, roster: Roster, settle_start_ns: int, external: Sequence[str] = ()
+        self,
+        world: World,
+        plan: Plan,
+        roster: Roster,
+        settle_start_ns: int,
+        external: Sequence[str] = (),
+        nemesis_roster: Roster | None = None,
     ) -> None:
+        self._nemesis_roster = nemesis_roster or roster
         self._external = external
         self.fired: list[Fired] = []
         self.skipped: list[Skipped] = []
@@ -206,11 +213,12 @@ class FaultInjector:
         kind = type(planned.fault).verb
         stream = world.stream("fault", planned.id, occurrence)
         spared = self._spared_by(planned.fault)
-        servers = tuple(name for name in self._roster.servers if name not in spared)
+        roster = self._nemesis_roster if planned.id.startswith("nemesis-") else self._roster
+        servers = tuple(name for name in roster.servers if name not in spared)
         context = FaultContext(
             planned.id if occurrence < 2 else f"{planned.id}.{occurrence}",
             stream,
-            replace(self._roster, servers=servers) if spared else self._roster,
+            replace(roster, servers=servers) if spared else roster,
             atlas=self.damaged_disks,
             aimed_at="" if aimed_at in spared else aimed_at,
         )

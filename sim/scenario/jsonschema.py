@@ -9,6 +9,7 @@ from pydantic_core.core_schema import ModelSchema
 from sim.checks.registry import find_check, options_model, registered_checks, required_options
 from sim.faults import load_installed_faults
 from sim.faults.fault import FAULTS
+from sim.faults.link import link_short_forms
 from sim.scenario.options import options_of
 from sim.scenario.schema import Scenario, When
 
@@ -49,7 +50,18 @@ def schema() -> Json:
     nemesis["anyOf"] = [{"required": keys} for keys in (["every", "kinds"], ["auto"], ["except"], ["also"], ["keep"])]
     del nemesis["properties"]["every"]["default"]
     _allow_compose(result)
+    _allow_auto_settle(result)
+    result["required"].remove("name")
     return {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "Seedstorm scenario"} | result
+
+
+def _allow_auto_settle(result: Json) -> None:
+    """With `settle: auto`, a scenario needs no `duration`."""
+    settle = result["properties"]["settle"]
+    result["properties"]["settle"] = {"description": settle.pop("description"), "anyOf": [{"const": "auto"}, settle]}
+    result["required"].remove("duration")
+    result["if"] = {"required": ["settle"], "properties": {"settle": {"const": "auto"}}}
+    result["else"] = {"required": ["duration"]}
 
 
 def _allow_compose(result: Json) -> None:
@@ -95,7 +107,10 @@ def _faults(definitions: Json) -> list[Json]:
                 "additionalProperties": False,
             }
         )
-    return alternatives
+    short_forms = {name: definitions["fault link"]["properties"][name] for name in link_short_forms()}
+    required = [{"required": [name]} for name in short_forms]
+    keys = timing_keys | short_forms
+    return [*alternatives, {"type": "object", "properties": keys, "anyOf": required, "additionalProperties": False}]
 
 
 def _checks(definitions: Json) -> list[Json]:
@@ -104,6 +119,7 @@ def _checks(definitions: Json) -> list[Json]:
     by_path = {"type": "string", "pattern": ":"}  # a user's check, named as module:Class
     alternatives: list[Json] = [
         {"enum": [name for name, check in checks.items() if not required_options(check)]},
+        {"const": "agreement", "description": "A check of the models that replicate a log or a ledger."},
         by_path,
         {"type": "object", "propertyNames": by_path, "minProperties": 1, "maxProperties": 1},
     ]

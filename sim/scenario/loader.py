@@ -12,17 +12,21 @@ from pathlib import Path
 
 import pydantic
 
+from sim.checks.check import OptionalModelCheck
 from sim.checks.registry import find_check, options_model, registered_checks, required_options
 from sim.faults import load_installed_faults
 from sim.faults.fault import FAULTS
-from sim.model import UnknownModel, describe_user_error, find_model
+from sim.faults.link import Link, link_short_forms
+from sim.model import Model, UnknownModel, describe_user_error, find_model
 from sim.output.suggestions import did_you_mean
 from sim.scenario.aliases import OldNameReplacer
 from sim.scenario.cross_checks import cross_check, validate_system
+from sim.scenario.deployment import model_of
 from sim.scenario.emitted import unknown_events
 from sim.scenario.error_messages import suggest_fault, validation_problems
 from sim.scenario.errors import Problem, ScenarioErrors
 from sim.scenario.folders import anchored, folders_near, local_or_bundled
+from sim.scenario.model_defaults import name_of_file
 from sim.scenario.overrides import apply_overrides
 from sim.scenario.schema import (
     WHEN_KEYS,
@@ -33,6 +37,7 @@ from sim.scenario.schema import (
     SystemEntry,
     When,
 )
+from sim.scenario.settle import with_settle_phase, without_auto_settle
 from sim.scenario.user_modules import add_import_paths, after_switch
 from sim.scenario.versions import fill_defaults
 from sim.scenario.yaml_text import Data, Document, KeyPath, parse, read_text
@@ -52,6 +57,8 @@ class LoadedScenario:
     notes: tuple[str, ...] = ()
     """What the reader should know about its Compose file."""
     _loaded_in: str = field(default_factory=os.getcwd, compare=False, repr=False)
+    has_auto_settle: bool = False
+    """Whether the text says `settle: auto`. Its `duration` is then that of `scenario` without the settle phase."""
 
     def from_here(self) -> "LoadedScenario":
         """Return it with a path that still leads to its project, if the working directory has changed."""
@@ -119,7 +126,7 @@ def load_text(text: str, file: str = "<text>", overrides: tuple[str, ...] = ()) 
         OldNameReplacer(document, file).rename_all()
     validator = _Validator(document, file)
     notes = validator.add_services()
-    return LoadedScenario(validator.scenario(), text, file, overrides, notes)
+    return LoadedScenario(validator.scenario(), text, file, overrides, notes, has_auto_settle=validator.has_auto_settle)
 
 
 def _register_current_faults() -> None:
@@ -140,6 +147,7 @@ class _Validator:
         self._document = document
         self._file = file
         self._problems: list[Problem] = []
+        self.has_auto_settle = isinstance(document.data, dict) and document.data.get("settle") == "auto"
 
     def add_services(self) -> tuple[str, ...]:
         """Add the services of a Compose file to the document, and return the notes on them."""
@@ -170,7 +178,7 @@ class _Validator:
             )
         fill_defaults(data)
         _mark_jobs(data.get("systems"))
-        built = dict[str, object](data)
+        built = {"name": name_of_file(self._file), **without_auto_settle(data)}
         built["faults"] = self._entries(data, "faults", self._fault)
         built["checks"] = self._entries(data, "checks", self._check)
         if isinstance(data.get("workload"), dict):
@@ -187,7 +195,14 @@ class _Validator:
         if self._problems:
             raise ScenarioErrors(self._problems)
         assert isinstance(scenario, Scenario), "without problems there is a scenario"
-        return scenario
+        return self._with_settle_phase(scenario) if self.has_auto_settle else scenario
+
+    def _with_settle_phase(self, scenario: Scenario) -> Scenario:
+        try:
+            return with_settle_phase(scenario)
+        except Exception as error:  # the user's model may raise anything
+            self._report(("settle",), f"`auto` could not create the checks: {describe_user_error(error)}")
+            raise ScenarioErrors(self._problems) from None
 
     def _check_parameters(self, systems: Data) -> None:
         """Report the mistakes in the systems' parameters too, when those elsewhere leave no scenario to cross-check."""
@@ -196,7 +211,7 @@ class _Validator:
                 known = {key: value for key, value in entry.items() if key in SystemEntry.model_fields}
                 with suppress(pydantic.ValidationError, UnknownModel):
                     system = SystemEntry.model_validate(known)
-                    for path, message in validate_system(name, system, find_model(system.model)):
+                    for path, message in validate_system(name, system, model_of(system)):
                         self._report(path, message)
 
     def _check_events(self, scenario: Scenario) -> None:
@@ -227,22 +242,34 @@ class _Validator:
         if not isinstance(entry, dict):
             self._report(path, "expected a mapping such as {at: 5s, for: 2s, crash: {nodes: leader}}")
             return None
-        fault_names = [key for key in entry if key not in WHEN_KEYS]
+        short_forms = {name: entry[name] for name in link_short_forms() if name in entry}
+        fault_names = [key for key in entry if key not in WHEN_KEYS and key not in short_forms]
         for fault_name in fault_names:
             if fault_name not in FAULTS:
-                self._report((*path, fault_name), f"unknown key{suggest_fault(fault_name, tuple(FAULTS), WHEN_KEYS)}")
+                hint = suggest_fault(fault_name, (*FAULTS, *link_short_forms()), WHEN_KEYS)
+                self._report((*path, fault_name), f"unknown key{hint}")
         known = [fault_name for fault_name in fault_names if fault_name in FAULTS]
-        if len(known) > 1 or not fault_names:
-            found = " and ".join(known) if known else "none"
+        if len(known) + bool(short_forms) > 1 or not (fault_names or short_forms):
+            found = " and ".join((*known, *short_forms)) or "none"
             self._report(path, f"expected one fault of {', '.join(FAULTS)}; found {found}")
         when = self._validated(When, {key: value for key, value in entry.items() if key in WHEN_KEYS}, path)
         faults = [
             self._validated(FAULTS[fault_name], _options(fault_name, entry[fault_name]), (*path, fault_name))
             for fault_name in known
         ]
+        if short_forms:
+            faults.append(self._short_link(short_forms, path))
         if when is None or len(faults) != 1 or faults[0] is None:
             return None
         return FaultEntry(when, faults[0])  # type: ignore[arg-type] # validated as these classes
+
+    def _short_link(self, options: dict[str, Data], path: KeyPath) -> pydantic.BaseModel | None:
+        for name, value in options.items():
+            if value is None or isinstance(value, dict):
+                long_form = f"link: {{from: n1, {name}: 30%}}"
+                self._report((*path, name), f"expected a share such as 30%; to choose the links, write `{long_form}`")
+                return None
+        return self._validated(Link, options, path)
 
     def _check(self, entry: Data, path: KeyPath) -> object:
         """Validate an entry such as `linearizable` or {sometimes: leader_changed}."""
@@ -259,30 +286,39 @@ class _Validator:
             self._report((*path, name), describe_user_error(error))
             return None
         if check is None:
-            model_checks = self._model_checks()
-            if model_checks is not None and name not in model_checks:
-                self._report(
-                    (*path, name), f"no check named {name!r}{did_you_mean(name, (*registered_checks(), *model_checks))}"
-                )
-            return None  # a model's own check needs no entry, because it always runs
+            models = self._models()
+            if models is None:
+                return None
+            if not any(name in model.optional_checks for model in models):
+                self._require_model_check(name, models, path)
+                return None  # a model's own check needs no entry, because it always runs
+            check = OptionalModelCheck
         if len(required) == 1 and isinstance(options, (str, list)):
             options = {required[0]: options}
         validated = self._validated(options_model(check), options if options is not None else {}, (*path, name))
         return None if validated is None else CheckEntry(name, check, dict(validated))
 
-    def _model_checks(self) -> list[str] | None:
-        """Return the names of the models' own checks, or None if a model is unknown. Other code reports that error."""
+    def _require_model_check(self, name: str, models: list[Model], path: KeyPath) -> None:
+        known = [check for model in models for check in (*model.optional_checks, *model.checks)]
+        if name not in known:
+            hints = (model.extension_hint(name) for model in models)
+            hint = next(filter(None, hints), "") or did_you_mean(name, (*registered_checks(), *known))
+            self._report((*path, name), f"no check named {name!r}{hint}")
+
+    def _models(self) -> list[Model] | None:
+        """Return the systems' models, or None if one is unknown. Other code reports that error."""
         data = self._document.data
         systems = data.get("systems") if isinstance(data, dict) else None
-        names = (
-            [entry.get("model") for entry in systems.values() if isinstance(entry, dict)]
-            if isinstance(systems, dict)
-            else []
-        )
-        try:
-            return [check for name in names for check in find_model(str(name)).checks]
-        except UnknownModel:
-            return None
+        models = []
+        for entry in systems.values() if isinstance(systems, dict) else ():
+            if isinstance(entry, dict):
+                try:
+                    model = find_model(str(entry.get("model")))
+                except UnknownModel:
+                    return None
+                parameters = entry.get("parameters")
+                models.append(model.extended(parameters) if isinstance(parameters, dict) else model)
+        return models
 
     def _validated(self, model: type[pydantic.BaseModel], data: object, path: KeyPath) -> pydantic.BaseModel | None:
         try:

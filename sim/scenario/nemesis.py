@@ -12,6 +12,7 @@ import pydantic
 
 from sim.faults.aim import Aim
 from sim.faults.fault import FAULTS, Fault, log_uniform
+from sim.faults.link import Link
 from sim.faults.selectors import is_random_or_role_based
 from sim.faults.straggle import Straggle
 from sim.scenario.planned import PlannedFault
@@ -131,8 +132,12 @@ class FaultGenerator:
         elif stream.below(_UNHEALED_ONE_IN):
             duration = log_uniform(stream, *nemesis.for_)
             span = Range(duration, duration)
-        kind = FAULTS[stream.weighted(kinds)]
-        fault: Fault = kind.draw_wide(stream) if nemesis.wide else kind.draw(stream)
+        kind = stream.weighted(kinds)
+        fault: Fault
+        if kind in FAULTS:
+            fault = FAULTS[kind].draw_wide(stream) if nemesis.wide else FAULTS[kind].draw(stream)
+        else:  # a short form, such as `reorder`
+            fault = Link.model_validate({kind: f"{stream.between(5, 50)}%"})
         return PlannedFault(name, fault, at_ns=at, after=None, for_ns=span, if_none="skip", times=1)
 
     def _aim_at_event(self, first: PlannedFault, kinds: dict[str, int], stream: Stream) -> list[PlannedFault]:
@@ -143,7 +148,8 @@ class FaultGenerator:
         aimed = replace(first, aim=Aim.model_construct(within=within, delay=delay))
         if stream.below(2):
             return [aimed]
-        second_kinds = {type(first.fault).verb: 1} if stream.below(2) else kinds
+        verb = type(first.fault).verb  # `link` is not among the kinds if they have only its short forms
+        second_kinds = {verb: 1} if stream.below(2) and (verb in kinds or verb != Link.verb) else kinds
         second = self._draw(f"{first.id}-2", first.at_ns, second_kinds, stream)
         later = delay + log_uniform(stream, 1 * MS, 1 * SECOND)
         if first.for_ns is not None and stream.below(2):  # fire about when the first fault heals

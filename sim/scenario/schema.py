@@ -75,7 +75,13 @@ class SystemEntry(Section):
     nodes: Annotated[int, Field(strict=True, ge=1, le=100_000)] = 3
     """The number of servers. They are n1, n2, ..., or `SYSTEM/n1`, ... if there are several systems.
 
-    The parameters of some models, such as `stack`, imply the number.
+    A model can supply its own number; see ``defaults``. The parameters of `stack` imply the number.
+    """
+    defaults: Literal["generic", "model"] = "generic"
+    """With ``model``, the model supplies what the scenario omits: ``nodes``, some ``parameters``, and the ``rate``,
+    ``mix`` and ``timeout`` of its workloads. `sim new --model NAME` shows the values.
+
+    It is ``model`` by default under ``settle: auto``, and if the generic number of nodes or timeout cannot work.
     """
     mutant: str | None = None
     """The name of a mutant to enable. A mutant is a deliberate bug that the model defines."""
@@ -579,8 +585,8 @@ _ALREADY_VALIDATED = PlainValidator(lambda entries: tuple(entries))
 """Accepts entries unchecked. The loader has validated them one by one, to report each error at its position."""
 
 
-_LETTERS = "A-Za-z0-9\u00c0-\u167f\u1681-\u1fff\u2c00-\u2dff\u3005-\ud7ff\uf900-\ufdff\ufe70-\ufefc\uff10-\uffdc"
-NAME = f"^[{_LETTERS}][{_LETTERS}_.-]*$"
+NAME_LETTERS = "A-Za-z0-9\u00c0-\u167f\u1681-\u1fff\u2c00-\u2dff\u3005-\ud7ff\uf900-\ufdff\ufe70-\ufefc\uff10-\uffdc"
+NAME = f"^[{NAME_LETTERS}][{NAME_LETTERS}_.-]*$"
 """A scenario name: letters of any alphabet, digits, and punctuation that is safe in shells and paths.
 
 The pattern uses literal character ranges, because regex dialects share no other syntax for Unicode letters.
@@ -595,15 +601,21 @@ class Scenario(Section):
     for some keys.
     """
     name: Annotated[str, Field(pattern=NAME)]
-    """The scenario's name in outputs, and its folder below `runs`."""
+    """The scenario's name in outputs, and its folder below `runs`. The default is the name of its file."""
     about: str = ""
     """One line for `sim list`."""
     seed: Annotated[int, Field(strict=True, ge=0, lt=2**63)] = 1
     """The seed of `sim run`, unless `--seed` gives another."""
     duration: Duration
-    """The simulated duration of the run, including the settle phase."""
+    """The simulated duration of the run, including the settle phase.
+
+    With ``settle: auto``, it is only the time in which faults occur, and 10 s by default.
+    """
     settle: Duration = 0
-    """The length of the settle phase: the end of the run, in which all faults are healed."""
+    """The length of the settle phase: the end of the run, in which all faults are healed.
+
+    ``auto`` appends to ``duration`` the time that the checks need, and at least 5 s.
+    """
     count_from: Literal["boot", "ready"] = "boot"
     """When the scenario's clock starts, and with it the faults and the clients: immediately (``boot``), or when all
     real programs are ready (``ready``).

@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
-from pydantic import ValidationError
-
 from sim.model import UnknownModel, find_model
+from sim.scenario.model_defaults import fill_model_defaults
 from sim.scenario.schema import expand_nemesis
 from sim.world.quantities import VERSIONED
 
@@ -98,17 +97,10 @@ def _defaults_of(version: object) -> list[Default]:
 
 
 def fill_defaults(data: dict[str, Any]) -> None:
-    """Write the defaults of its version into a parsed scenario, wherever it gives no value."""
+    """Write the defaults of its version and of its models into a parsed scenario, wherever it gives no value."""
     for default in _defaults_of(data.get("version")):
         _set_default(data, default, default.value)
-    for system in _mappings_at(data.get("systems"), ["*"]):
-        _fill_implied_nodes(system)
-
-
-def _fill_implied_nodes(system: dict[str, Any]) -> None:
-    with suppress(UnknownModel, ValidationError):  # validation reports them
-        if "nodes" not in system and (model := find_model(str(system.get("model")))).servers_needed is not None:
-            system["nodes"] = model.servers_needed(model.parameters.model_validate(system.get("parameters") or {}))
+    fill_model_defaults(data)
 
 
 def spelt_out(fault: dict[str, Any], version: int) -> dict[str, Any]:

@@ -41,6 +41,11 @@ def workers_of(settings: EngineSettings, servers: int, others: int) -> int:
     return servers - 1 - settings.deciders - others
 
 
+def default_node_count(settings: EngineSettings, others: int) -> int:
+    """Count a store, the deciders, two workers and `others` application nodes."""
+    return 1 + settings.deciders + 2 + others
+
+
 def validate_node_count(settings: EngineSettings, servers: int, others: int) -> Iterable[tuple[str, str]]:
     """Yield (field, error message) if the servers do not suffice for the engine and `others` application nodes."""
     if workers_of(settings, servers, others) < 1:

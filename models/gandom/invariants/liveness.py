@@ -37,6 +37,7 @@ class Liveness(LivenessCheck):
 
     def __init__(self, settings: Settings, accounts: Accounts) -> None:
         self._settings = settings
+        self.settle_wanted_ns = payment_timeout(settings) + EXTRA_TIME
         self._accounts = accounts  # the payment history of each order
         self._scans: dict[tuple[str, int], Emitted] = {}  # by (barcode scanner, scan's sequence number)
         self._uploaded_at: dict[tuple[str, int], int] = {}

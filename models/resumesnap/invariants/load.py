@@ -152,6 +152,7 @@ class Recovers(LivenessCheck):
     def __init__(self, deadline: int) -> None:
         super().__init__()
         self._deadline = deadline  # a request's time limit, in ns
+        self.settle_wanted_ns = 5 * SECOND + 2 * deadline  # older requests end, and then the ones that are judged
         self._accepted: dict[str, tuple[int, int]] = {}
         self._ended: dict[str, str] = {}
         self._user_epochs: dict[str, int] = {}

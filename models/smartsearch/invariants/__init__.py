@@ -45,7 +45,7 @@ def _log_liveness(system: System[Settings]) -> Check:
 
 
 def _liveness(system: System[Settings]) -> Check:
-    return Liveness(system.shared(DatabaseHistory), system.parameters, _layout(system))
+    return Liveness(system.shared(DatabaseHistory), system.parameters, _layout(system), system.scripts)
 
 
 def _expected(system: System[Settings]) -> ExpectedResults:

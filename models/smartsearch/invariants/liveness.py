@@ -4,6 +4,8 @@ A job embeds one document and ends READY (searchable) or DEAD (failed permanentl
 re-embeds the document with version N of the embedding model. Each claim of a job by a worker starts a new attempt.
 """
 
+from collections.abc import Sequence
+
 from models.patterns import RetryPolicy
 from models.smartsearch.events import ChunkDue, DbEvent, EmbedCalled, RenewalTimedOut, Staged
 from models.smartsearch.invariants.attempts import AttemptHistory
@@ -14,7 +16,7 @@ from models.smartsearch.protocol.ingestion.embedder import POISONED
 from models.smartsearch.protocol.ingestion.messages import DEAD, PROCESSING, READY
 from models.smartsearch.protocol.layout import Layout
 from models.smartsearch.settings import Settings
-from sim import SECOND, Emitted, RunRecord, format_ns
+from sim import SECOND, Emitted, RunRecord, Script, format_ns
 from sim.invariants import sees
 
 GOODPUT_PERCENT = 90
@@ -32,6 +34,19 @@ def pipeline_recovery_ns(settings: Settings) -> int:
     return log_recovery_ns(settings) + settings.lease + settings.sweep + backoff + 2 * SECOND
 
 
+def _expected_submissions(scripts: Sequence[Script]) -> int:
+    """Estimate how many documents the clients submit before the faults heal."""
+    count = 0
+    for script in scripts:
+        if script.literal is not None:
+            count += len(script.literal)
+        else:
+            operations = script.rate_mhz * script.surge * script.surge_until_ns // (1000 * SECOND)
+            weight = script.mix.get("submit", 0) + script.mix.get("passage", 0)
+            count += 1 + operations * weight // max(1, sum(script.mix.values()))
+    return count
+
+
 class Liveness(ConsumerProgressCheck):
     """Requires the pipeline to catch up after healing.
 
@@ -41,8 +56,13 @@ class Liveness(ConsumerProgressCheck):
 
     name = "liveness"
 
-    def __init__(self, database: DatabaseHistory, settings: Settings, layout: Layout) -> None:
+    def __init__(
+        self, database: DatabaseHistory, settings: Settings, layout: Layout, scripts: Sequence[Script] = ()
+    ) -> None:
         super().__init__(settings, layout)
+        if not settings.only_log:  # in the worst case, the faults hold up every document
+            chunks = min(settings.backlog_max, _expected_submissions(scripts)) * settings.paragraphs
+            self.settle_wanted_ns = pipeline_recovery_ns(settings) + settings.relay_lease + self._embedding_ns(chunks)
         self._database = database
         self._chunker = Chunker()
         self._attempts = AttemptHistory(settings, layout, self.excused)
@@ -86,6 +106,9 @@ class Liveness(ConsumerProgressCheck):
         for document in self._database.documents.values():
             if document.accepted_ns <= healed_at and document.state_at(healed_at) not in (READY, DEAD):
                 chunks += len(self._chunker.chunks(document.accepted.text))
+        return self._embedding_ns(chunks)
+
+    def _embedding_ns(self, chunks: int) -> int:
         return 2 * chunks * (self._settings.embed_mean + self._settings.embed_delay + self._settings.overhead)
 
     def _check_finished(self, healed_at: int, deadline: int) -> None:

@@ -38,6 +38,9 @@ class Liveness(LivenessCheck, ClusterCheck):
 
     def __init__(self, cluster: ClusterState, settings: Settings, agents: dict[str, str]) -> None:
         super().__init__(cluster, settings)
+        # Two resyncs, the time to declare a silent node lost, and a margin.
+        self._recovery_ns = 2 * settings.resync + settings.lost + settings.tolerance + 5 * SECOND
+        self.settle_wanted_ns = max(settings.patience, self._recovery_ns)
         self._runtime_of = agents  # GPU node -> the server that runs its processes
         self._device_reports: dict[str, Emitted[e.DevicesMissing]] = {}
         self._start_timeouts: list[Emitted[e.AttemptState]] = []
@@ -128,9 +131,7 @@ class Liveness(LivenessCheck, ClusterCheck):
             judged += 1
             if self._ended_at.get(uid, record.end_ns + 1) > due:
                 self._check_deadline(uid, self._deadline(uid, since, record), record)
-        settings = self.settings
-        # Two resyncs, the time to declare a silent node lost, and a margin.
-        recovery = 2 * settings.resync + settings.lost + settings.tolerance + 5 * SECOND
+        recovery = self._recovery_ns
         for timeout in self._start_timeouts:
             self._check_start(timeout, record)
         self._check_released(record, recovery)

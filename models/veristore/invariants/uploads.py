@@ -58,6 +58,7 @@ class UploadsCollected(LivenessCheck):
         self._upload_ttl = upload_ttl
         self._grace = grace
         self._slack = 2 * (collect_every + tick_every)
+        self.settle_wanted_ns = self._slack
         self._ticks: dict[str, list[Emitted[Ticked]]] = {}
         self._last_change: dict[tuple[str, int], Emitted[UploadChanged]] = {}  # by (store, upload)
         self._chunks: dict[tuple[str, int], set[int]] = {}  # (store, upload) -> the numbers of its stored chunks

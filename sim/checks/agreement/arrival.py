@@ -51,6 +51,7 @@ class UniformDelivery(ConsensusInvariant):
     ) -> None:
         super().__init__(byzantine=byzantine, f=f)
         self._within_ns = within_ns
+        self.settle_wanted_ns = 2 * within_ns  # the time limit may start only after the faults have healed
         self._deliveries = _DeliveryTimes()
         self.claim = f"every delivered message reached all correct servers within {format_ns(within_ns)}"
 
@@ -100,6 +101,7 @@ class SenderDelivery(ConsensusInvariant):
     ) -> None:
         super().__init__(byzantine=byzantine, f=f)
         self._within_ns = within_ns
+        self.settle_wanted_ns = 2 * within_ns  # the time limit may start only after the faults have healed
         self._durable = durable
         self._sent: dict[tuple[str, Hashable], Emitted[Broadcast]] = {}
         self._deliveries = _DeliveryTimes()

@@ -38,6 +38,7 @@ class Termination(ConsensusInvariant):
     ) -> None:
         super().__init__(byzantine=byzantine, f=f)
         self._within_ns = within_ns
+        self.settle_wanted_ns = 2 * within_ns  # the time limit may start only after the faults have healed
         self._instances: dict[Hashable, _Instance] = {}
         self.claim = f"every required decision was made within {format_ns(within_ns)}"
 

@@ -68,7 +68,7 @@ class Convergence(Invariant):
     verdict_kind = "liveness"
 
     def __init__(self, within: int = 5 * SECOND) -> None:
-        self._within = within
+        self._within = self.settle_wanted_ns = within
         self._reports: list[_Report] = []
         self._events: list[Emitted] = []  # parallel to `_reports`
 

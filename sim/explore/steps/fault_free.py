@@ -56,7 +56,8 @@ def fault_free(loaded: LoadedScenario, seed: int, rounds: int = 1) -> SeededScen
             workload += [{**kept, "operations": operations}, _prober(written)]
             last_ns = max(last_ns, start_ns - BACKGROUND_NS)
     duration_ns = max(needed_ns, last_ns + 2 * BACKGROUND_NS) + scenario.settle
-    return case.with_data({**data, "workload": workload, "duration": show_exact_ns(duration_ns)})
+    case = case.with_duration(duration_ns)
+    return case.with_data({**case.data, "workload": workload})
 
 
 def recorded_requests(loaded: LoadedScenario) -> int:

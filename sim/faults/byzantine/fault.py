@@ -31,6 +31,9 @@ _NEMESIS_WEIGHTS = {
     "twin": 2,
 }
 """How often the nemesis, the random fault generator, draws each behaviour."""
+_LIES = ("equivocate", "mutate", "replay", "twin")
+_OMISSIONS = ("withhold", "delay")  # `silent` would leave no message to lie in
+_FORGERIES = ("forged", "empty-certificate")
 
 
 def _validate_name(name: str) -> str:
@@ -65,7 +68,7 @@ class Byzantine(Fault):
     silent, withhold, delay, rush: omit messages or change their timing. equivocate, mutate, replay, flood: send wrong
     messages. duplicate-signers, empty-certificate, forged: send invalid certificates. twin: run two copies. own: a
     behaviour that a model defines. A behaviour's options `types` and `to` limit it to some message types and receivers.
-    Healing removes the behaviours.
+    Without a behaviour, the seed draws up to two that apply to the nodes. Healing removes the behaviours.
     """
 
     verb: ClassVar[str] = "byzantine"
@@ -87,13 +90,6 @@ class Byzantine(Fault):
     forged: Forged | None = None
     twin: Twin | None = None
     own: Own | None = None
-
-    @pydantic.model_validator(mode="after")
-    def _some_behaviour(self) -> "Byzantine":
-        if not self.behaviours():
-            shown = [(type(self).model_fields[name].alias or name) for name in (*_BEHAVIOUR_FIELDS, "own")]
-            raise ValueError(f"expected at least one of {', '.join(shown)}")
-        return self
 
     def behaviours(self) -> list[Behaviour]:
         """Return the behaviours in the order in which they act on a message."""
@@ -125,6 +121,14 @@ class Byzantine(Fault):
         targets = context.targets = context.resolve(self.nodes)
         if not targets:
             return None
+        if self.behaviours():
+            return self._corrupt(world, context, targets)
+        names = _draw_behaviours(world, targets, context.stream.child("behaviours"))
+        drawn = self.model_validate({"nodes": self.nodes, **{name: {} for name in names}})
+        context.replay = lambda: drawn
+        return drawn._corrupt(world, context, targets)
+
+    def _corrupt(self, world: World, context: FaultContext, targets: tuple[str, ...]) -> Heal | None:
         if self.twin is not None and any(world.nodes[name].machine is not None for name in targets):
             if len(self.behaviours()) == 1 and all(world.nodes[name].machine is not None for name in targets):
                 return self.twin.of_programs(world, context)
@@ -147,3 +151,11 @@ class Byzantine(Fault):
                 world.stop_intercepting(faulty.name, faulty)
 
         return heal
+
+
+def _draw_behaviours(world: World, targets: tuple[str, ...], stream: Stream) -> tuple[str, ...]:
+    """Draw a way to lie, and a second behaviour, which may be the same."""
+    if any(world.nodes[name].machine is not None for name in targets):
+        return ("twin",)  # the other behaviours need the fields of a message, and a real program sends only bytes
+    has_signed = any(share.signer in targets for share in world.registry.signed)
+    return stream.choice(_LIES), stream.choice((*_LIES, *_OMISSIONS, *(_FORGERIES if has_signed else ())))

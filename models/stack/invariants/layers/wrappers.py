@@ -107,6 +107,7 @@ class LayerCheck(Check):
         self, layer: str, check: Check, layers: Layers, verdicts: LayerVerdicts, dispatcher: Dispatcher
     ) -> None:
         self.name = f"{layer}/{check.name}"
+        self.settle_wanted_ns = max(check.settle_needed_ns, check.settle_wanted_ns)
         self._layer = layer
         self._check = check
         self._layers = layers

@@ -36,8 +36,13 @@ def encode(put: WholePut) -> bytes:
 
 
 def decode(command: bytes) -> WholePut | None:
-    """Return None if the bytes are an ordinary command."""
-    return _decode(command.removeprefix(PUT_PREFIX)) if command.startswith(PUT_PREFIX) else None
+    """Return None if the bytes are an ordinary command, or malformed. VeriStore refuses a malformed command."""
+    if not command.startswith(PUT_PREFIX):
+        return None
+    try:
+        return _decode(command.removeprefix(PUT_PREFIX))
+    except (msgspec.MsgspecError, UnicodeDecodeError):
+        return None
 
 
 class GroupMachine(veristore.StoreMachine):

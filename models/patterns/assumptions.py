@@ -1,0 +1,46 @@
+"""The assumptions that most models make about faults. Each function yields something only if a run has broken one."""
+
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from sim import RunRecord, System
+from sim.invariants import BrokenAssumption, join_names
+
+BYZANTINE_TOLERANT_ROLES = "the parties of `bft`, and the anchors of `stack` with `organisations: true`"
+
+
+def crashes_only(system: System[Any], record: RunRecord) -> Iterator[BrokenAssumption]:
+    """The fault model of a system whose servers may crash, but follow the protocol and keep what they have synced."""
+    yield from honest_nodes(record)
+    yield from intact_messages(record)
+    yield from intact_disks(record, system.servers)
+
+
+def honest_nodes(record: RunRecord) -> Iterator[BrokenAssumption]:
+    if record.byzantine:
+        yield BrokenAssumption(
+            "byzantine",
+            f"a fault made {join_names(sorted(record.byzantine))} Byzantine, but this model tolerates only crashes; "
+            f"Byzantine nodes are tolerated among {BYZANTINE_TOLERANT_ROLES}",
+        )
+
+
+def intact_messages(record: RunRecord) -> Iterator[BrokenAssumption]:
+    if record.disturbances.where(lambda fault: fault.impact.alters_messages):
+        yield BrokenAssumption(
+            "altered-messages",
+            "a link delivered corrupted messages (`checksum: false`), but this model relies on the network's checksums",
+        )
+
+
+def intact_disks(record: RunRecord, servers: Collection[str], tolerated: int = 0) -> Iterator[BrokenAssumption]:
+    """At most `tolerated` of these servers lose data that they have synced."""
+    damaged = [server for server in servers if record.disturbances.damaging(server)]
+    if len(damaged) > tolerated:
+        limit = f"only {tolerated} of these {len(servers)} replicas may" if tolerated else "no replica can restore it"
+        yield BrokenAssumption("lost-data", f"{join_names(damaged)} lost or damaged synced data, but {limit}")
+
+
+def intact_majority(record: RunRecord, group: Collection[str]) -> Iterator[BrokenAssumption]:
+    """A majority of a replica group keeps its synced data."""
+    return intact_disks(record, group, tolerated=(len(group) - 1) // 2)

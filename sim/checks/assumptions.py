@@ -1,0 +1,26 @@
+"""Describes how the faults of a run exceed what a model promises to tolerate.
+
+A broken assumption excuses nothing: the checks still fail. It tells the user that the failure need not be a bug.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from sim.checks.verdict import Verdict
+
+
+@dataclass(frozen=True)
+class BrokenAssumption:
+    """One way in which a run is outside a model's fault model."""
+
+    kind: str
+    """A name that is the same in every seed, such as ``byzantine``."""
+    sentence: str
+    """What happened, what the model tolerates, and what the user can change."""
+    is_for_liveness: bool = False
+    """Whether only progress depends on the assumption. The model must then still be safe."""
+
+    def may_explain(self, verdicts: Iterable[Verdict]) -> bool:
+        """Return whether it can be the reason for a failed or undecided verdict among these."""
+        doubtful = (verdict for verdict in verdicts if verdict.status == "fail" or verdict.undecided)
+        return any(verdict.kind == "liveness" or not self.is_for_liveness for verdict in doubtful)

@@ -1,0 +1,43 @@
+"""Tells the user when a run is not what its models were made for: its faults, its selectors or its generic defaults."""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from sim.checks.assumptions import BrokenAssumption
+from sim.checks.history import History
+from sim.checks.verdict import NO_EXCEPTION, Verdict
+from sim.execution.deploy import Deployment
+from sim.scenario.schema import Scenario
+from sim.world.crash_site import CrashSite
+
+_ROLES_MAX: Final = 6
+
+
+def assumption_notes(broken: Sequence[BrokenAssumption], verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
+    """Return (kind, note) for each broken assumption that can explain why the run has not passed."""
+    return [
+        (f"assumption {assumption.kind}", f"outside the fault model: {assumption.sentence}")
+        for assumption in broken
+        if assumption.may_explain(verdicts)
+    ]
+
+
+def exception_verdict(site: CrashSite) -> Verdict:
+    """Return the verdict on a model that has raised an exception under faults that it does not claim to tolerate."""
+    summary, error_class = site.say().partition("\n")[0], site.error.partition(":")[0]
+    detail = f"{summary}; the run ended there"
+    return Verdict(NO_EXCEPTION, "fail", detail, at_ns=site.t_ns, because=site.frames[-1:], variant=error_class)
+
+
+def usage_notes(scenario: Scenario, deployments: Sequence[Deployment], history: History) -> Iterator[str]:
+    """Yield advice on a selector that none of the models has, and on generic defaults that let nothing succeed."""
+    roles = [role for item in deployments for role in item.model.roles_with(vars(item.system.parameters))]
+    selectors = (selector for entry in scenario.faults for _, selector in entry.fault.selectors())
+    if roles and "leader" not in roles and any("leader" in selector for selector in selectors):
+        others = ", ".join(f"role:{role}" for role in roles[:_ROLES_MAX])
+        yield f"`leader` selects no node, because no system here has a leader; select a role such as {others}"
+    if len(history) and not history.count("ok"):
+        for item in deployments:
+            name = item.system.name
+            if item.system.scripts and item.model.defaults and scenario.systems[name].defaults == "generic":
+                yield f"no operation succeeded; try the model's own defaults with --set systems.{name}.defaults=model"
