@@ -13,7 +13,7 @@ from typing import ClassVar
 import pydantic
 
 from sim.checks.agreement.events import Decided
-from sim.faults.byzantine.behaviour import Behaviour, ByzantineNode, Outgoing
+from sim.faults.byzantine.behaviour import Acted, Behaviour, ByzantineNode, Outgoing
 from sim.faults.byzantine.fields import innermost, kind_of, leaves, parts, replace
 from sim.faults.byzantine.variants import re_sign
 from sim.faults.schedule.scheduler import AdversarialScheduler, SchedulingPolicy
@@ -25,6 +25,7 @@ from sim.world.streams import Stream
 from sim.world.units import MS, PERCENT
 
 __all__ = [
+    "Acted",
     "AdversarialScheduler",
     "Behaviour",
     "ByzantineNode",

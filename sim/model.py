@@ -89,6 +89,8 @@ class Defaults:
     """The rate of a workload, such as ``2/s``."""
     mix: Mapping[str, int] = field(default_factory=dict)
     timeout_ns: int | None = None
+    excluded_faults: tuple[str, ...] = ()
+    """The kinds of fault that `nemesis: auto` leaves out, because the model does not claim to survive them."""
     durations_ns: Mapping[str, int] = field(default_factory=dict)
     """How long the slow operations can take without faults.
 
@@ -263,6 +265,8 @@ class Model:
     """Factories of the checks that run only if a scenario lists them."""
     extensions: Mapping[str, Callable[["Model"], "Model"]] = field(default_factory=dict)
     """By the parameter that turns it on, a function that adds an optional part's checks, roles and mutants."""
+    example_parameters: Mapping[str, object] = field(default_factory=dict)
+    """For a model that runs the user's own code, the parameters that `sim new --model` writes as placeholders."""
     hides_leader_from_nemesis: bool = False
     """Whether random faults use the role `leader` only under `defaults: model`.
 

@@ -56,6 +56,7 @@ MODEL = Model(
     about="any program that speaks Maelstrom's protocol, under one of its ten workloads",
     build=build,
     parameters=Settings,
+    example_parameters={"command": ["./node.py"], "workload": "lin-kv"},
     verbs={"draw": 1},  # the workload draws each operation; the argument names its random stream
     checks={
         "workload": workload_check,

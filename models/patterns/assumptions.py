@@ -1,6 +1,7 @@
 """The assumptions that most models make about faults. Each function yields something only if a run has broken one."""
 
 from collections.abc import Collection, Iterator
+from functools import partial
 from typing import Any
 
 from sim import RunRecord, System
@@ -14,6 +15,7 @@ def crashes_only(system: System[Any], record: RunRecord) -> Iterator[BrokenAssum
     yield from honest_nodes(record)
     yield from intact_messages(record)
     yield from intact_disks(record, system.servers)
+    yield from surviving_roles(system, record)
 
 
 def honest_nodes(record: RunRecord) -> Iterator[BrokenAssumption]:
@@ -42,5 +44,28 @@ def intact_disks(record: RunRecord, servers: Collection[str], tolerated: int = 0
 
 
 def intact_majority(record: RunRecord, group: Collection[str]) -> Iterator[BrokenAssumption]:
-    """A majority of a replica group keeps its synced data."""
-    return intact_disks(record, group, tolerated=(len(group) - 1) // 2)
+    """A majority of a replica group keeps its synced data, and restarts."""
+    minority = (len(group) - 1) // 2
+    yield from intact_disks(record, group, tolerated=minority)
+    yield from surviving_servers(record, group, tolerated=minority)
+
+
+def surviving_roles(system: System[Any], record: RunRecord) -> Iterator[BrokenAssumption]:
+    """Of the servers that run the same class of actor, at least one restarts."""
+    servers_by_class: dict[object, list[str]] = {}
+    for server in record.servers:
+        factory, _ = system.factories[server]
+        servers_by_class.setdefault(factory.func if isinstance(factory, partial) else factory, []).append(server)
+    lost = [server for group in servers_by_class.values() if set(group) <= set(record.down) for server in group]
+    if lost:
+        sentence = f"{join_names(lost)} stayed down, but progress needs one running server in each role"
+        yield BrokenAssumption("lost-role", sentence, is_for_liveness=True)
+
+
+def surviving_servers(record: RunRecord, group: Collection[str], tolerated: int) -> Iterator[BrokenAssumption]:
+    down = [server for server in group if server in record.down]
+    if len(down) > tolerated:
+        sentence = (
+            f"{join_names(down)} stayed down, but progress needs {len(group) - tolerated} of {len(group)} replicas"
+        )
+        yield BrokenAssumption("lost-quorum", sentence, is_for_liveness=True)

@@ -435,6 +435,7 @@ def _misspelt_hook(client: str) -> str:
 
 MODEL = Model(
     name="program",
+    example_parameters={"main": "my_server:main", "client": "my_server:Client"},
     about="a real program, unmodified",
     build=build,
     parameters=Settings,

@@ -57,7 +57,8 @@ def validate(parameters: Parameters, servers: int) -> Iterable[tuple[str, str]]:
 
 
 def defaults(settings: Settings, _: bool) -> Defaults:
-    return Defaults(nodes=(settings.voters or 3) + settings.learners)
+    excluded_faults = ("clock-drift", "clock-freeze") if settings.reads == "lease" else ()
+    return Defaults(nodes=(settings.voters or 3) + settings.learners, excluded_faults=excluded_faults)
 
 
 def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:

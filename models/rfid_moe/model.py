@@ -1,6 +1,6 @@
 """Defines the model `rfid_moe`. A scenario deploys it with `systems: {moe: {model: rfid_moe, nodes: 11}}`."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
@@ -20,7 +20,8 @@ from models.rfid_moe.protocol.node import ExpertNode
 from models.rfid_moe.protocol.parts import Parts
 from models.rfid_moe.protocol.shards import LOADING
 from models.rfid_moe.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, System
+from sim import SECOND, Actor, Defaults, Model, RunRecord, System
+from sim.invariants import BrokenAssumption
 
 NODES_MIN = 2
 LAYERS_MAX, EXPERTS_MAX = 8, 64
@@ -139,8 +140,16 @@ ROLES: Mapping[str, Finder] = {
 
 
 def defaults(settings: Settings, _: bool) -> Defaults:
-    expert_nodes = 6
+    expert_nodes = min(max(6, settings.expert_nodes_needed + 1), 100)  # one is spare
     return Defaults(1 + settings.controllers + settings.dispatchers + expert_nodes, rate="4/s", timeout_ns=6 * SECOND)
+
+
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:
+    yield from crashes_only(system, record)
+    nodes, needed = len(assign_roles(system.servers, system.parameters).nodes), system.parameters.expert_nodes_needed
+    if nodes < needed:
+        sentence = f"{nodes} expert nodes lack the memory for full service, which needs about {needed}"
+        yield BrokenAssumption("capacity", f"{sentence}; omit `nodes`, or raise `vram`", is_for_liveness=True)
 
 
 MODEL = Model(
@@ -153,7 +162,7 @@ MODEL = Model(
     events=[events],
     aliases=ALIASES,
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=broken_assumptions,
     checks=CHECKS,
     landmarks=LANDMARKS,  # situations that a scenario can require a run to reach
     roles=ROLES,

@@ -144,6 +144,14 @@ class Settings(Parameters):
         return full_bytes(self.shape, self.number_bytes)
 
     @property
+    def expert_nodes_needed(self) -> int:
+        """An estimate of the nodes that full service needs: all copies and shadows, and a staging buffer on each."""
+        ranks_mean = -(-rank_budget(self.shape, self.recipe(self.keep)) // (self.experts // self.group))
+        shadow = shadow_bytes(self.shape, ranks_mean, self.eta, self.number_bytes) if self.shadows else 0
+        total = self.layers * ((self.experts + self.replicas) * self.full_bytes + self.experts * shadow)
+        return -(-total // max(1, self.vram - self.full_bytes))
+
+    @property
     def service_within(self) -> int:
         """The time allowed from the end of all faults to full service, in ns."""
         # Each expert counts twice, for its full copy and its shadow.

@@ -103,4 +103,5 @@ def validate(settings: Settings, servers: int) -> Iterator[tuple[str, str]]:  # 
 MODEL = replace(
     PROGRAM, name="llm", about="a stand-in for the APIs of OpenAI and Anthropic", build=build, parameters=Settings,
     spec=None, validate=validate, runs="python", default_role="external", _described_build=None,
+    example_parameters={"client": "my_client:Client"},
 )  # fmt: skip

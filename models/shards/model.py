@@ -45,7 +45,7 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
 
 def defaults(settings: Settings, _: bool) -> Defaults:
     """One group holds the map, and two hold the shards."""
-    return Defaults(3 * settings.replicas, rate="20/s", timeout_ns=3 * SECOND)
+    return Defaults(3 * settings.replicas, rate="20/s", timeout_ns=3 * SECOND, excluded_faults=("clock",))
 
 
 def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:

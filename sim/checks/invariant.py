@@ -105,6 +105,7 @@ class LivenessCheck(Invariant):
         elif settle_ns < self.settle_needed_ns:
             self.report_unknown(
                 f"needs a settle phase of {format_ns(self.settle_needed_ns)}; this run has {format_ns(settle_ns)}"
+                "; write `settle: auto`, or a longer time"
             )
         else:
             self.after_settle(record)

@@ -1,84 +1,76 @@
-"""The scenario that `sim new --model NAME` writes. It shows the model's own defaults, so that they are easy to change."""
+"""The scenario that `sim new --model NAME` writes. It spells out the model's defaults, so they are easy to change."""
 
-import json
 from textwrap import wrap
 from typing import Any
 
 import yaml
 
-from sim.commands.usage import UsageError
-from sim.model import Model, UnknownModel, find_model
-from sim.output.suggestions import did_you_mean
-from sim.scenario.errors import ScenarioErrors
-from sim.scenario.folders import folders_near
-from sim.scenario.loader import load_text
+from sim.checks.specs import SPECS
+from sim.model import Model
 from sim.scenario.model_defaults import fill_model_defaults
-from sim.scenario.user_modules import add_import_paths
 
 _WIDTH = 118
 _ROLES_MAX = 6
+_CHECK_OF_VERB = {"txn": "transactions", "poll": "kafka", "dequeue": "total-queue"}
+"""The check for a history that has no data type to be linearizable against."""
 
 
-def scenario_for(model_name: str, file: str) -> str:
-    """Return the text of a scenario that will be saved as `file`. Raise UsageError if the model cannot run alone."""
-    add_import_paths(folders_near(file))
-    try:
-        model = find_model(model_name)
-    except UnknownModel as error:
-        raise UsageError(f"{error}{'' if error.reason else did_you_mean(model_name, error.known)}") from None
-    system: dict[str, Any] = {"model": model_name}
+def scenario_for(model: Model, written_name: str) -> str:
+    """Return the text of a scenario, which refers to the model as `written_name`."""
+    system: dict[str, Any] = {"model": written_name}
     workload: dict[str, Any] = {"clients": 3}
-    fill_model_defaults({"settle": "auto", "systems": {"main": system}, "workload": workload})
+    nemesis: dict[str, Any] = {"auto": True}
+    fill_model_defaults({"settle": "auto", "systems": {"main": system}, "workload": workload, "nemesis": nemesis})
     if model.servers_needed is not None:
-        del system["nodes"]  # the parameters imply them
+        system.pop("nodes", None)  # the parameters imply them
+    model = model.with_parameters(system.get("parameters", {}))
+    if model.example_parameters:
+        system["parameters"] = dict(model.example_parameters)
+    if model.default_role == "external":  # it is the only system, so it gets all faults
+        system["role"] = "service"
     lines = [
-        *_comment(f"{model.about.rstrip('.')}."),
+        *_comment(f"{model.about[:1].upper()}{model.about[1:].rstrip('.')}."),
         "version: 3",
         "duration: 10s  # faults occur in this time",
         "settle: auto   # then they heal, and the run goes on for as long as the checks need",
         "systems:",
-        *_comment(_mutant_hint(model), "  "),
+        *_comment(_system_hint(model), indent="  "),
         f"  main: {_flow({key: value for key, value in system.items() if value})}",
-        *_comment("" if "mix" in workload else f"`mix` can weigh the operations: {', '.join(model.verbs)}."),
+        *_comment("" if "mix" in workload else f"`mix` can weight the operations: {', '.join(model.verbs)}."),
         f"workload: {_flow(workload)}",
-        "nemesis: auto  # each seed draws its own faults",
+        f"nemesis: {_flow(nemesis) if 'except' in nemesis else 'auto'}  # each seed draws its own faults",
         *_comment(_selector_hint(model)),
         "# faults:",
         f"#   - {{at: 2s, for: 1s, crash: {{nodes: {'leader' if 'leader' in model.roles else 'random:1'}}}}}",
         "#   - {at: 4s, for: 2s, reorder: 30%}",
+        f"checks: {_flow(_checks_for(model))}  # the model's own checks always run",
     ]
-    text = "\n".join(lines) + "\n"
-    try:
-        load_text(text, file)
-    except ScenarioErrors as error:
-        problem = error.problems[0]
-        raise UsageError(
-            f"{model_name} does not run with its defaults alone: {problem.path}: {problem.message}"
-        ) from None
-    checks = [name for name in ("linearizable", "agreement") if _applies(name, text, file)]
-    return f"{text}checks: {_flow(checks)}  # the model's own checks always run\n"
+    return "\n".join(lines) + "\n"
 
 
-def _applies(check: str, text: str, file: str) -> bool:
-    try:
-        load_text(text, file, (f"checks={json.dumps([check])}",))
-    except ScenarioErrors:
-        return False
-    return True
+def _checks_for(model: Model) -> list[str]:
+    if model.spec is None:
+        checks = [check for verb, check in _CHECK_OF_VERB.items() if verb in model.verbs and model.is_program]
+    else:
+        spec_verbs = SPECS[model.spec].verbs
+        checks = ["linearizable"] if not spec_verbs or any(verb in spec_verbs for verb in model.verbs) else []
+    own = (name for name in ("linearizable", "agreement") if name in model.checks or name in model.optional_checks)
+    return list(dict.fromkeys((*checks, *own)))
 
 
-def _mutant_hint(model: Model) -> str:
-    if not model.mutants:
-        return ""
-    return (
-        f"To plant a bug, add for example `mutant: {next(iter(model.mutants))}`. `sim list --mutants` has the others."
-    )
+def _system_hint(model: Model) -> str:
+    if model.example_parameters:
+        return "Replace these parameters with the names of your own code."
+    hints = [f"The parameter `{name}: true` adds an optional part." for name in model.extensions]
+    if model.mutants:
+        hints.append(f"`mutant: {next(iter(model.mutants))}` plants a bug; `sim list --mutants` has the others.")
+    return " ".join(hints)
 
 
 def _selector_hint(model: Model) -> str:
     roles = [f"role:{role}" for role in model.roles if role != "leader"]
-    examples = roles[:: -(-len(roles) // _ROLES_MAX)] if roles else []  # spread over the layers of a composed model
-    return f"You can also list faults. They select nodes such as {', '.join(['n1', 'random:2', *examples])}."
+    examples = ["n1", "random:2", *roles[:_ROLES_MAX]]
+    return f"You can also list faults. They select nodes such as {', '.join(examples)}."
 
 
 def _comment(text: str, indent: str = "") -> list[str]:

@@ -16,10 +16,13 @@ from sim.commands.program_templates import PROGRAM_SCENARIO, PROGRAM_TEMPLATE
 from sim.commands.service_templates import SERVICE_FILES, SERVICE_LIBRARIES
 from sim.commands.templates import MODEL_TEMPLATE, SCENARIO_TEMPLATE
 from sim.commands.usage import UsageError
+from sim.model import UnknownModel, find_model
 from sim.output import status
+from sim.output.suggestions import did_you_mean
 from sim.scenario.errors import ScenarioErrors
-from sim.scenario.folders import engine_seen_from
+from sim.scenario.folders import engine_seen_from, folders_near
 from sim.scenario.loader import load
+from sim.scenario.user_modules import add_import_paths
 
 _FILE_NAME_MAX = 255
 
@@ -94,10 +97,18 @@ def execute(arguments: argparse.Namespace) -> int:
 def _for_model(model: str, name: str | None, folder: Path) -> int:
     stem = name.removesuffix(".yaml") if name else model.removesuffix(":MODEL").rpartition(":")[2].lower()
     path = folder / f"{stem}.yaml"
-    text = scenario_for(model, str(path))
+    add_import_paths(folders_near(str(path)))
+    try:
+        text = scenario_for(find_model(model), model)
+    except UnknownModel as error:
+        raise UsageError(f"{error}{'' if error.reason else did_you_mean(model, error.known)}") from None
     if os.path.lexists(path):
         raise UsageError(f"{path} already exists")
     _write(path.parent, {path: text})
+    try:
+        load(path)
+    except ScenarioErrors as error:  # a server is not installed yet, or the user's own code is missing
+        _print_notes(f"it cannot run yet: {line}" for line in str(error).splitlines())
     print(f"  Run it  sim run {shlex.quote(str(path))}")
     print(f"  Search  sim sweep {shlex.quote(str(path))} --seeds 50")
     return status.PASS

@@ -30,12 +30,15 @@ def exception_verdict(site: CrashSite) -> Verdict:
 
 
 def usage_notes(scenario: Scenario, deployments: Sequence[Deployment], history: History) -> Iterator[str]:
-    """Yield advice on a selector that none of the models has, and on generic defaults that let nothing succeed."""
+    """Yield advice on what makes a run test less than its author is likely to think."""
     roles = [role for item in deployments for role in item.model.roles_with(vars(item.system.parameters))]
     selectors = (selector for entry in scenario.faults for _, selector in entry.fault.selectors())
     if roles and "leader" not in roles and any("leader" in selector for selector in selectors):
         others = ", ".join(f"role:{role}" for role in roles[:_ROLES_MAX])
         yield f"`leader` selects no node, because no system here has a leader; select a role such as {others}"
+    has_clients = any(is_client for item in deployments for _, is_client in item.system.factories.values())
+    if not has_clients and all(entry.defaults == "model" for entry in scenario.systems.values()):
+        yield "there are no clients, so most checks have nothing to judge; add `workload: {clients: 3}`"
     if len(history) and not history.count("ok"):
         for item in deployments:
             name = item.system.name

@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from sim.programs.work import WorkWatch
 
 _real_clock = time.perf_counter  # saved here, because `guarded` replaces the real clocks during a run
+_TARGETS_NAMED_MAX = 12
 _LAST_TIE = 2**64 - 1
 _NEVER_ACTED_NOTES_MAX = 3
 """If more than this many random faults had no effect, the result has one note for all of them, not one for each."""
@@ -621,7 +622,8 @@ def _as_fired_fault(fault: Fired, version: int) -> FiredFault:
 
 
 def _fault_label(fault: Fired) -> str:
-    return " ".join((fault.kind, ", ".join(fault.targets), f"({fault.id})")).replace("  ", " ")
+    targets = ", ".join(fault.targets) if len(fault.targets) <= _TARGETS_NAMED_MAX else f"{len(fault.targets)} nodes"
+    return " ".join((fault.kind, targets, f"({fault.id})")).replace("  ", " ")
 
 
 def _fault_times(fired: Sequence[Fired]) -> list[int]:

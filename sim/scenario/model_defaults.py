@@ -13,6 +13,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from sim.faults.kinds import expanded
 from sim.model import Model, UnknownModel, find_model
 from sim.scenario.schema import NAME_LETTERS, SystemEntry, WorkloadEntry
 from sim.world.quantities import show_exact_ns
@@ -39,6 +40,19 @@ def fill_model_defaults(data: Entry) -> None:
             with suppress(UnknownModel, ValidationError):  # validation reports them
                 model = find_model(str(system.get("model")))
                 _fill_system(model, system, _workloads_of(data, name), has_auto_settle=data.get("settle") == "auto")
+                _exclude_faults(model, system, data)
+
+
+def _exclude_faults(model: Model, system: Entry, data: Entry) -> None:
+    """Keep `nemesis: auto` within the model's assumptions, except for the kinds that are listed under `also`."""
+    nemesis = data.get("nemesis")
+    if model.defaults is None or system.get("defaults") != "model" or not isinstance(nemesis, dict):
+        return
+    written, added = nemesis.get("except", []), nemesis.get("also", [])
+    if nemesis.get("auto") is True and isinstance(written, list) and isinstance(added, list):
+        kinds = expanded(model.defaults(_parameters_of(model, system), True).excluded_faults)
+        if excluded := [kind for kind in kinds if kind not in expanded(map(str, [*written, *added]))]:
+            nemesis["except"] = [*written, *excluded]
 
 
 def _workloads_of(data: Entry, system: str) -> list[Entry]:

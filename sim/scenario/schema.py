@@ -79,7 +79,8 @@ class SystemEntry(Section):
     """
     defaults: Literal["generic", "model"] = "generic"
     """With ``model``, the model supplies what the scenario omits: ``nodes``, some ``parameters``, and the ``rate``,
-    ``mix`` and ``timeout`` of its workloads. `sim new --model NAME` shows the values.
+    ``mix`` and ``timeout`` of its workloads. ``nemesis: auto`` leaves out the faults that the model does not claim to
+    survive. `sim new --model NAME` shows the values.
 
     It is ``model`` by default under ``settle: auto``, and if the generic number of nodes or timeout cannot work.
     """

@@ -30,7 +30,9 @@ PARAMETERS = {
         "election_timeout": ["500ms..1s"], "heartbeat": ["20ms"],
     },
     "resumesnap": {**_ENGINE, "deadline": ["10s"], "quota": [5], "errors": ["2%"], "hedging": [False]},
-    "rfid_moe": {"layers": [2], "experts": [4, 16], "top": [2], "replicas": [0, 3], "dispatchers": [1], "controllers": [1]},
+    "rfid_moe": {
+        "layers": [2], "experts": [4, 16], "top": [2], "replicas": [0, 3], "dispatchers": [1], "controllers": [1],
+    },
     "shards": {"replicas": [1, 5], "uncertainty": ["50ms"], "lock_ttl": ["1s"], "splits": [["k1"]]},
     "smartsearch": {"brokers": [5], "partitions": [1, 8], "only_log": [True], "flush": ["none"], "poison": [10]},
     "stack": {
@@ -38,10 +40,17 @@ PARAMETERS = {
         "functions": [True], "rollouts": [True], "embed": ["jobs"], "inference": ["stand_in"], "gpus": ["stand_in"],
         "train": ["3s..5s"],
     },
-    "streams": {"parallelism": [1, 4], "partitions": [1, 6], "window": ["1s"], "checkpoint_interval": ["1s"], "brokers": [1, 5]},
-    "tyche": {"policy": ["none", "always", "histogram"], "window": [10], "gpus": [1], "ram_mb": [4096], "keep_alive": ["10s"]},
+    "streams": {
+        "parallelism": [1, 4], "partitions": [1, 6], "window": ["1s"], "checkpoint_interval": ["1s"],
+        "brokers": [1, 5],
+    },
+    "tyche": {
+        "policy": ["none", "always", "histogram"], "window": [10], "gpus": [1], "ram_mb": [4096], "keep_alive": ["10s"],
+    },
     "ui_navigator": {**_ENGINE, "flakiness": ["5%"], "time_max": ["30s"], "error_rate": ["5%"]},
-    "veriflow": {"apis": [1], "schedulers": [1, 3], "devices": [8], "preemption": [False], "flaky": ["10%"], "tenants": [4]},
+    "veriflow": {
+        "apis": [1], "schedulers": [1, 3], "devices": [8], "preemption": [False], "flaky": ["10%"], "tenants": [4],
+    },
     "veristore": {"memtable_max": [4096], "standby": [True], "chunk_size": [16384], "group_window": ["5ms"]},
 }  # fmt: skip
 """For each simulated model, ordinary values of the parameters that its page introduces first."""
@@ -57,7 +66,7 @@ def _some(random, share, **choices):
 
 def _selectors(name, parameters):
     model = find_model(name)
-    roles = list(model.roles)
+    roles = list(model.roles)[:12]  # `rfid_moe` also has a role for each expert
     if name == "stack":
         settings = model.parameters.model_validate(parameters)
         roles = list(model.fixed_roles(settings, [f"n{number}" for number in range(model.servers_needed(settings))]))
@@ -99,7 +108,7 @@ def _scenario(name, random):
     parameters = _some(random, 1 / len(candidates), **candidates)
     if name == "stack" and random.random() < 0.4:
         parameters["organisations"] = True
-    system = {"model": name, **_some(random, 0.15, nodes=[1, 3, 4, 5, 7, 12])}
+    system = {"model": name, **_some(random, 0.12, nodes=[1, 3, 4, 5, 7, 9, 12, 16])}
     data = {
         "version": 3,
         "seed": random.randint(1, 1000),
@@ -122,7 +131,7 @@ def _scenario(name, random):
 
 
 def scenarios(models=tuple(PARAMETERS)):
-    """A run is too slow for Hypothesis to shrink, so it supplies only the randomness. `sim shrink` reduces a failure."""
+    """A run is too slow for Hypothesis to shrink, so it supplies only the randomness. Use `sim shrink` instead."""
     return st.builds(_scenario, st.sampled_from(models), st.randoms(use_true_random=True))
 
 
@@ -139,6 +148,8 @@ def outcome_of(text):
     try:
         run = sim.run(load_text(text, "mine.yaml"))
     except ScenarioErrors as errors:
+        if errors.problems[0].path == "settle":  # the values here are valid, so creating the checks has raised
+            return Outcome("exception", str(errors))
         is_clear = all(problem.line and len(problem.message) < MESSAGE_CHARACTERS_MAX for problem in errors.problems)
         return Outcome("refused" if is_clear else "unclear refusal", str(errors))
     except Exception:

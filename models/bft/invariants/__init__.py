@@ -171,7 +171,10 @@ def _factory(name: str) -> Callable[[System[Any]], Check]:
         settings = system.parameters
         if protocols is not None and settings.protocol not in protocols:
             return NotApplicable(name)
-        return make(settings, Quorums.of(system.servers, settings.f))
+        check = make(settings, Quorums.of(system.servers, settings.f))
+        if name == "agreement" and system.scripts and settings.service != "log":  # every protocol has this check
+            check.run_notes = (f"the parties answer clients only with `service: log`, on {', '.join(MULTIVALUED)}",)
+        return check
 
     return build
 

@@ -6,7 +6,7 @@ the run. Other checks cover replication and the admins' notifications.
 
 from models.gandom.events import IntentState, ScanQueued, ScanUploaded
 from models.gandom.invariants.accounts import MONEY_EVENTS, Account, Accounts
-from models.gandom.protocol.domain.order import AWAITING, PLACED, REFUNDING, UNPAID_STATES, site_that_took
+from models.gandom.protocol.domain.order import AWAITING, PLACED, REFUNDING, UNPAID_STATES, Pricing, site_that_took
 from models.gandom.protocol.messages import PROCESSING
 from models.gandom.protocol.topology import assign_roles
 from models.gandom.settings import Settings
@@ -38,6 +38,7 @@ class Liveness(LivenessCheck):
     def __init__(self, settings: Settings, accounts: Accounts) -> None:
         self._settings = settings
         self.settle_wanted_ns = payment_timeout(settings) + EXTRA_TIME
+        self._skus = Pricing(settings).skus
         self._accounts = accounts  # the payment history of each order
         self._scans: dict[tuple[str, int], Emitted] = {}  # by (barcode scanner, scan's sequence number)
         self._uploaded_at: dict[tuple[str, int], int] = {}
@@ -45,7 +46,8 @@ class Liveness(LivenessCheck):
 
     @sees(ScanQueued)
     def scanned(self, emitted: Emitted[ScanQueued]) -> None:
-        self._scans.setdefault((emitted.event.device, emitted.event.serial), emitted)
+        if emitted.event.sku in self._skus:  # the office must refuse the scan of a product that it does not sell
+            self._scans.setdefault((emitted.event.device, emitted.event.serial), emitted)
 
     @sees(ScanUploaded)
     def uploaded(self, emitted: Emitted[ScanUploaded]) -> None:

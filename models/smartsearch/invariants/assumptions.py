@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from models.patterns.assumptions import honest_nodes, intact_disks, intact_messages
+from models.patterns.assumptions import honest_nodes, intact_disks, intact_messages, surviving_roles
 from models.smartsearch.protocol.layout import lay_out
 from models.smartsearch.settings import Settings
 from sim import RunRecord, System
@@ -15,6 +15,7 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     yield from intact_messages(record)
     yield from intact_disks(record, brokers, tolerated=system.parameters.min_isr - 1)
     yield from intact_disks(record, [server for server in system.servers if server not in brokers])
+    yield from surviving_roles(system, record)
     yield from flushed_brokers(system, record, parameter="flush: each")
 
 

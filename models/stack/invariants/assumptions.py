@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from models.patterns.assumptions import intact_disks, intact_majority, intact_messages
+from models.patterns.assumptions import intact_disks, intact_majority, intact_messages, surviving_roles
 from models.smartsearch import flushed_brokers
 from models.stack.invariants.layers.wrappers import Layers
 from models.stack.protocol.deployment import Deployment, deploy
@@ -22,6 +22,7 @@ def broken_assumptions(system: System[StackSettings], record: RunRecord) -> Iter
         replicated.update(group)
         yield from intact_majority(record, group)
     yield from intact_disks(record, [server for server in system.servers if server not in replicated])
+    yield from surviving_roles(system, record)
     yield from flushed_brokers(layers.systems["smartsearch"], record, parameter="search: {flush: each}")
 
 

@@ -135,6 +135,8 @@ class RecoveryEnds(LivenessCheck):
 
     def after_settle(self, record: RunRecord) -> None:
         for start in self._running.values():
+            if self.excused(start.node in record.down):  # it crashed during the recovery, and never restarted
+                continue
             allowed_ns = SECOND + start.event.log_bytes * SECOND // BANDWIDTH
             if record.end_ns - max(start.t_ns, record.settle_ns) > allowed_ns:  # faults stopped at `settle_ns`
                 self.report_violation(

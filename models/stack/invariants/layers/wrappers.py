@@ -12,6 +12,7 @@ from models.bft.invariants.base import NotApplicable
 from models.stack.invariants.layers.verdicts import LayerVerdicts
 from models.stack.invariants.replicas import WipedReplicas, has_quorum
 from sim import Check, Emitted, Event, RunRecord, System, Verdict
+from sim.adversary import Acted
 from sim.invariants import nothing_judged
 
 Observe = Callable[[Emitted], None]
@@ -52,13 +53,25 @@ class Layers:
 
 
 class Dispatcher:
-    """Filters each event once and passes it to all interested checks of one layer."""
+    """Filters each event once and passes it to all interested checks of one layer.
 
-    def __init__(self, node_filter: Callable[[str], bool]) -> None:
+    Once one of the layer's `callers` has acted as a Byzantine node, its events no longer count. They describe the
+    requests that its honest code made, and not those that the servers received.
+    """
+
+    def __init__(self, node_filter: Callable[[str], bool], callers: tuple[str, ...] = ()) -> None:
+        self._callers = callers
+        self._lying_callers: set[str] = set()
         self._node_filter = node_filter
         self._checks: list[Check] = []
         self._observers_by_watched_kind: dict[type[Event], list[Observe]] = {}
         self._observers_by_emitted_kind: dict[type[Event], list[Observe]] = {}
+        if callers:
+            self._observers_by_watched_kind[Acted] = [self._on_misbehaviour]
+
+    def _on_misbehaviour(self, emitted: Emitted) -> None:
+        if emitted.node in self._callers:
+            self._lying_callers.add(emitted.node)
 
     def add(self, check: Check) -> bool:
         """Subscribe a check. Return whether it is the first one."""
@@ -76,7 +89,7 @@ class Dispatcher:
         return any(check.violated for check in self._checks)
 
     def observe(self, emitted: Emitted) -> None:
-        if self._node_filter(emitted.node):
+        if self._node_filter(emitted.node) and emitted.node not in self._lying_callers:
             kind = type(emitted.event)
             observers = self._observers_by_emitted_kind.get(kind)
             for observe in self._resolve(kind) if observers is None else observers:
@@ -176,7 +189,8 @@ def layer_checks(
                 return AbsentLayerCheck(name, layer)
             dispatcher = layers.dispatchers.get(layer)
             if dispatcher is None:
-                dispatcher = layers.dispatchers[layer] = Dispatcher(layers.node_filter(layer, siblings))
+                dispatcher = Dispatcher(layers.node_filter(layer, siblings), layers.callers.get(layer, ()))
+                layers.dispatchers[layer] = dispatcher
             return LayerCheck(layer, check(layers.systems[layer]), layers, system.shared(LayerVerdicts), dispatcher)
 
         return create
