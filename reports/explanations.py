@@ -43,8 +43,9 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         out.print("  output, requests and faults (`sim report` shows all)")
         for line in explanation.log:
             out.print(Text(f"  {escape_invisible(str(line))}"), no_wrap=True, overflow="ellipsis")
-    out.print(Text.assemble(("FAIL", "bold red"), f"  {explanation.verdict.detail}"))
-    for text in explanation.verdict.because if any(map(explanation.verdict.is_of, ("verify", "deadlock"))) else ():
+    verdict = explanation.verdict
+    out.print(Text.assemble(("FAIL", "bold red"), f"  {verdict.detail}"))
+    for text in verdict.because if verdict.internal_ops or any(map(verdict.is_of, ("verify", "deadlock"))) else ():
         out.print(Text(f"      {escape_invisible(text)}"))
 
 

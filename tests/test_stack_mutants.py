@@ -57,7 +57,7 @@ def test_a_name_there_is_not_is_refused_in_words(capsys: pytest.CaptureFixture[s
 
 
 def test_bugs_of_raft_may_be_named_by_either_group_and_those_of_joints_by_none() -> None:
-    assert expected_of("raft/ack-unsynced") == ("veristore", "metadata")
+    assert expected_of("raft/ack-unsynced") == expected_of("stale-read") == ("veristore", "metadata")
     assert expected_of("serving/no-epoch") == ("serving",)
     assert expected_of("key-per-attempt") == ("none",)
 

@@ -140,6 +140,8 @@ class Line:
 
 def expected_of(mutant: str) -> tuple[str, ...]:
     """Return the layers that the verdict may blame for a mutant."""
+    if mutant == "stale-read":  # the stack plants it in the replicas of its Raft groups
+        return HOST_LAYERS["raft"]
     layer = mutant.partition("/")[0] if "/" in mutant else ""
     return HOST_LAYERS.get(layer, (layer,)) if layer else (NO_LAYER,)
 

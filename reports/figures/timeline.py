@@ -18,9 +18,11 @@ from reports.figures.canvas import (
     styled_axes,
     time_window_ns,
 )
+from reports.figures.nodes import node_labels
 from reports.figures.shading import legend_on_right, shade_faults
 from sim.checks.history import Op
 from sim.checks.timeline import format_op
+from sim.checks.verdict import InternalOp, internal_ops_of
 from sim.execution.result import Run
 from sim.world.units import MS
 
@@ -36,6 +38,14 @@ _ROW_INCHES = 0.14
 _RED = "#B00020"
 
 
+class _Bar(NamedTuple):
+    """An operation as it is drawn."""
+
+    op: Op | InternalOp
+    end_ns: int
+    is_involved: bool
+
+
 def timeline(
     run: Run,
     keys: Sequence[str] = (),
@@ -48,41 +58,44 @@ def timeline(
     """Draw operations as bars from call to return, optionally only those on `keys` or with the numbers `ops`.
 
     A bar ends in an arrow if the outcome is unknown, and in a cross if the operation failed. Operations involved in a
-    violation have a thick red edge. Bars have labels if there are at most 24.
+    violation have a thick red edge. They include operations between servers, such as a layer's calls to its store.
+    If there are more than 24 bars, only those of the violation have labels.
     """
-    involved = {op for verdict in run.failed for op in verdict.involved}
     # `op.op` is an operation's number, and `op.f` is its verb, such as `get`.
-    chosen = [op for op in run.history if (not keys or str(op.key) in keys) and (not ops or op.op in ops)]
-    begin_ns, end_ns = _window(run, chosen, start, end, zoom=bool(ops))
-    chosen = [op for op in chosen if op.call_ns < end_ns and (op.ret_ns is None or op.ret_ns > begin_ns)]
-    names = tuple(name for name in run.clients if any(op.client == name for op in chosen)) or run.clients[:1]
-    verbs = {verb: style for style, verb in enumerate(dict.fromkeys(sorted(op.f for op in chosen)))}
-    bar_ends_ns = _bar_ends_ns(run)
-    labels = _place_labels(chosen, bar_ends_ns, begin_ns, end_ns, involved) if len(chosen) <= _LABELS_MAX else []
+    bars = [bar for bar in _bars(run) if (not keys or str(bar.op.key) in keys) and (not ops or bar.op.op in ops)]
+    begin_ns, end_ns = _window(run, [bar.op for bar in bars], start, end, zoom=bool(ops))
+    bars = [bar for bar in bars if bar.op.call_ns < end_ns and (bar.op.ret_ns is None or bar.op.ret_ns > begin_ns)]
+    callers = {bar.op.client for bar in bars}
+    names = tuple(name for name in (*run.clients, *run.servers) if name in callers) or run.clients[:1]
+    verbs = {verb: style for style, verb in enumerate(sorted({bar.op.f for bar in bars}))}
+    labelled = bars if len(bars) <= _LABELS_MAX else [bar for bar in bars if bar.is_involved]
+    labels = _place_labels(labelled, begin_ns, end_ns) if len(labelled) <= _LABELS_MAX else []
     rows = 1 + max((label.row for label in labels), default=-1)
     lane_inches = 0.3 + rows * _ROW_INCHES
     lanes_inches = len(names) * lane_inches if labels else lanes_height(len(names), lane_inches)
     with styled_axes(ax, height=1.3 + lanes_inches) as ax:
         ns_per_unit = set_time_axis(ax, begin_ns, end_ns)
-        lane_of = add_lanes(ax, names)
+        lane_of = add_lanes(ax, names, () if callers.isdisjoint(run.servers) else node_labels(run, names))
         bar_height = 0.2 / lane_inches
         ax.set_ylim(len(names) - 1 + bar_height, bar_height - 1)
         handles = shade_faults(ax, run, begin_ns, end_ns, ns_per_unit)
         groups: dict[tuple[str, str, str, bool], list[tuple[float, float]]] = {}
-        for op in chosen:
-            span = op.call_ns / ns_per_unit, (bar_ends_ns[op.op] - op.call_ns) / ns_per_unit
-            groups.setdefault((op.client, op.f, op.outcome, op.op in involved), []).append(span)
+        for op, bar_end_ns, is_involved in bars:
+            span = op.call_ns / ns_per_unit, (bar_end_ns - op.call_ns) / ns_per_unit
+            groups.setdefault((op.client, op.f, op.outcome, is_involved), []).append(span)
         for (client, verb, outcome, is_involved), spans in groups.items():
             _draw_bars(ax, spans, lane_of[client], bar_height, verbs[verb], outcome, involved=is_involved)
         for label in labels:
-            _draw_label(ax, label, lane_of[label.op.client] - bar_height / 2, ns_per_unit, label.op.op in involved)
-        note_if_empty(ax, not chosen, "no operation in this window")
+            _draw_label(ax, label, lane_of[label.bar.op.client] - bar_height / 2, ns_per_unit, label.bar.is_involved)
+        note_if_empty(ax, not bars, "no operation in this window")
         legend_on_right(ax, [*_legend(verbs), *handles])
-        _add_outcome_caption(ax, run, chosen, involved)
+        _add_outcome_caption(ax, run, bars)
     return ax
 
 
-def _window(run: Run, chosen: Sequence[Op], start: WindowBound, end: WindowBound, *, zoom: bool) -> tuple[int, int]:
+def _window(
+    run: Run, chosen: Sequence[Op | InternalOp], start: WindowBound, end: WindowBound, *, zoom: bool
+) -> tuple[int, int]:
     """Return the requested window. With `zoom` and no bounds, fit the window to the chosen operations."""
     if not zoom or not chosen or start is not None or end is not None:
         return time_window_ns(run, start, end)
@@ -91,41 +104,45 @@ def _window(run: Run, chosen: Sequence[Op], start: WindowBound, end: WindowBound
     return max(0, first - margin), last + margin
 
 
-def _bar_ends_ns(run: Run) -> dict[int, int]:
+def _bars(run: Run) -> list[_Bar]:
     """End a bar when the operation returns. If it never does, use its client's next call or the run's end."""
-    ends_ns, next_calls_ns = {}, dict[str, int]()
-    for op in reversed(list(run.history)):
-        ends_ns[op.op] = next_calls_ns.get(op.client, run.virtual_ns) if op.ret_ns is None else op.ret_ns
+    involved = {op for verdict in run.failed for op in verdict.involved}
+    bars, next_calls_ns = [], dict[str, int]()
+    ops: list[Op | InternalOp] = [*run.history, *internal_ops_of(run.failed)]
+    for op in reversed(ops):
+        end_ns = next_calls_ns.get(op.client, run.virtual_ns) if op.ret_ns is None else op.ret_ns
+        bars.append(_Bar(op, end_ns, isinstance(op, InternalOp) or op.op in involved))
         next_calls_ns[op.client] = op.call_ns
-    return ends_ns
+    return bars[::-1]
 
 
 class _Label(NamedTuple):
     """The text of an operation. It stands `row` lines above the bar, and begins or ends at `at_ns`."""
 
-    op: Op
+    bar: _Bar
     text: str
     at_ns: int
     row: int
     extends_left: bool
 
 
-def _place_labels(
-    ops: Sequence[Op], ends_ns: dict[int, int], begin_ns: int, end_ns: int, involved: set[int]
-) -> list[_Label]:
+def _place_labels(bars: Sequence[_Bar], begin_ns: int, end_ns: int) -> list[_Label]:
     """Put each label into the lowest row of its lane in which it covers no other. Violations get the first choice."""
     ns_per_character = (end_ns - begin_ns) / _CHARACTERS_PER_AXIS
     taken: dict[tuple[str, int], list[tuple[float, float]]] = {}
     labels = []
-    for op in sorted(ops, key=lambda op: (op.op not in involved, -op.call_ns)):
+    for bar in sorted(bars, key=lambda bar: (not bar.is_involved, -bar.op.call_ns)):
+        op = bar.op
         text = elide_middle(format_op(op), _LABEL_LENGTH_MAX)
+        if isinstance(op, InternalOp):
+            text = elide_middle(f"{op.key}: {op.text}", 2 * _LABEL_LENGTH_MAX)
         width, at_ns = (len(text) + 1) * ns_per_character, max(op.call_ns, begin_ns)
         if extends_left := at_ns + width > end_ns:
-            at_ns = min(ends_ns[op.op], end_ns)
+            at_ns = min(bar.end_ns, end_ns)
         left, right = (at_ns - width, at_ns) if extends_left else (at_ns, at_ns + width)
         row = next(row for row in count() if all(right <= a or b <= left for a, b in taken.get((op.client, row), ())))
         taken.setdefault((op.client, row), []).append((left, right))
-        labels.append(_Label(op, text, at_ns, row, extends_left))
+        labels.append(_Label(bar, text, at_ns, row, extends_left))
     return labels
 
 
@@ -175,10 +192,10 @@ def _legend(verbs: dict[str, int]) -> list["Patch"]:
     ]
 
 
-def _add_outcome_caption(ax: "Axes", run: Run, chosen: Sequence[Op], involved: set[int]) -> None:
-    counts = {outcome: sum(op.outcome == outcome for op in chosen) for outcome in ("ok", "fail", "unknown")}
-    text = f"{run.scenario}, seed {run.seed}: {len(chosen):,} operations: {counts['ok']:,} ok"
+def _add_outcome_caption(ax: "Axes", run: Run, bars: Sequence[_Bar]) -> None:
+    counts = {outcome: sum(bar.op.outcome == outcome for bar in bars) for outcome in ("ok", "fail", "unknown")}
+    text = f"{run.scenario}, seed {run.seed}: {len(bars):,} operations: {counts['ok']:,} ok"
     text += f", {counts['fail']:,} failed (\u00d7)" if counts["fail"] else ""
     text += f", {counts['unknown']:,} unknown (\u25b6)" if counts["unknown"] else ""
-    red = any(op.op in involved for op in chosen)
+    red = any(bar.is_involved for bar in bars)
     add_caption(ax, text + ("; thick red: involved in the violation" if red else ""))

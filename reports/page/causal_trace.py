@@ -151,6 +151,7 @@ def _evidence_times(recording: Recording, verdict: Verdict) -> list[int]:
     """Return the times (ns) of the violation and its evidence. If the verdict has only text, parse that text."""
     involved = set(verdict.involved)  # the numbers of the client operations that show the violation
     times = [] if verdict.at_ns is None else [verdict.at_ns]
+    times += [op.call_ns for op in verdict.internal_ops]
     if involved:
         for op in recording.run.history:
             if op.op in involved:

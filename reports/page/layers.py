@@ -1,11 +1,13 @@
 """Builds the bands that show each layer of a layered system on a run's HTML page. Times are in microseconds."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from reports.page.clock import microseconds
 from reports.page.recording import Recording
 from reports.page.series import TIME_BUCKETS
 from reports.page.text import escape_and_truncate
+from sim.checks.verdict import Verdict
 from sim.explore.traces.layers import LayerView
 from sim.world import trace as codes
 
@@ -28,6 +30,9 @@ class LayerBand:
     verdict: str
     """States whether the layer kept its guarantees. Empty if no check examined them."""
     violated: bool
+    blamed: bool
+    """Whether this is the lowest layer with a violation, and so the likely cause of those above it."""
+    undecided: bool
 
 
 def layer_bands_of(recording: Recording) -> list[LayerBand]:
@@ -39,6 +44,8 @@ def layer_bands_of(recording: Recording) -> list[LayerBand]:
     activity = _activity(recording, layer_view, width)
     gauges = layer_view.layering.gauges(recording.emitted, recording.run.virtual_ns)
     verdicts = _layer_verdicts(recording, layer_view)
+    violated = _layers_of(recording.run.failed, layer_view)
+    undecided = _layers_of([verdict for verdict in recording.run.checks if verdict.undecided], layer_view)
     bands = []
     for name in reversed(layer_view.layering.layers):
         if name not in activity:
@@ -48,7 +55,6 @@ def layer_bands_of(recording: Recording) -> list[LayerBand]:
             gauge, series = "open operations", _open_operations(recording)
         verdict = verdicts.get(name, "")
         at, value = _downsample([(microseconds(t_ns), number) for t_ns, number in series])
-        violated = any(failed.check.startswith(f"{name}/") for failed in recording.run.failed)
         bands.append(
             LayerBand(
                 name=escape_and_truncate(name, 40),
@@ -58,10 +64,21 @@ def layer_bands_of(recording: Recording) -> list[LayerBand]:
                 at=at,
                 value=value,
                 verdict=escape_and_truncate(verdict, 300),
-                violated=violated,
+                violated=name in violated,
+                blamed=name in violated[:1],
+                undecided=name in undecided,
             )
         )
     return bands
+
+
+def _layers_of(verdicts: Sequence[Verdict], layer_view: LayerView) -> list[str]:
+    """Return the layers that the verdicts concern, lowest first."""
+    named = {layer for verdict in verdicts for layer in verdict.layers}
+    # Runs of earlier releases have no `layers`, but the variant of their summary starts with the lowest layer.
+    paths = [verdict.variant if verdict.check == layer_view.layering.check else verdict.check for verdict in verdicts]
+    named.update(path.partition("/")[0] for path in paths if "/" in path)
+    return [layer for layer in layer_view.layering.layers if layer in named]
 
 
 def _activity(recording: Recording, layer_view: LayerView, width: int) -> dict[str, list[int]]:

@@ -10,6 +10,7 @@ from reports.page.payloads import payload_text
 from reports.page.recording import Recording
 from reports.page.string_table import BoundedStringTable, StringTable
 from reports.page.text import escape_and_truncate
+from sim.checks.verdict import internal_ops_of
 from sim.explore.traces.records import TraceRecord
 from sim.world import trace as codes
 
@@ -44,8 +45,14 @@ def marks_of(
 ) -> Marks:
     """Build the table. The page shows only a sample of the trace: the records whose numbers are in `sampled`."""
     node_index = {name: number for number, name in enumerate(recording.nodes)}
-    wanted = _select_records(recording.records, sampled)
-    rows = [record for record in recording.records if record.number in wanted and record.node in node_index]
+    # An internal operation has no record of its own, so the record at which it returned is drawn as an event.
+    cited = {op.record: op.text for op in internal_ops_of(recording.run.failed)}
+    wanted = _select_records(recording.records, sampled) | cited.keys()
+    rows = [
+        record
+        for record in recording.records
+        if record.number in wanted and record.code in _SORT_OF and record.node in node_index
+    ]
     events = [record for record in recording.records if record.code == codes.EMIT]
     totals = Counter(type_by_record[record.number] for record in events)
     included = Counter(type_by_record[record.number] for record in rows if record.code == codes.EMIT)
@@ -54,8 +61,11 @@ def marks_of(
         record=delta_encode(record.number for record in rows),
         at=delta_encode(microseconds(record.t_ns) for record in rows),
         node=[node_index[record.node] for record in rows],
-        sort=[_SORT_OF[record.code] for record in rows],
-        label=[labels.intern(escape_and_truncate(_label(record, type_by_record), 80)) for record in rows],
+        sort=[EVENT if record.number in cited else _SORT_OF[record.code] for record in rows],
+        label=[
+            labels.intern(escape_and_truncate(cited.get(record.number) or _label(record, type_by_record), 80))
+            for record in rows
+        ],
         cause=[record.number - record.cause if record.cause else 0 for record in rows],
         content=[payload_texts.intern(payload_text(record)) if record.code == codes.EMIT else -1 for record in rows],
         labels=labels.strings,

@@ -1,7 +1,7 @@
 """Builds the history view of a run's HTML page. Times are in microseconds.
 
-The view shows the client operations. For each key, it adds a linearization (a witness) or a proof that none exists. In
-the checker, a "part" means all operations on one key.
+The view shows the client operations, and the operations between servers that a violation cites. For each key, it adds a
+linearization (a witness) or a proof that none exists. In the checker, a "part" means all operations on one key.
 """
 
 from collections.abc import Iterator
@@ -22,6 +22,7 @@ from sim.checks.proofs.result import PartResult
 from sim.checks.specs import SPECS
 from sim.checks.specs.spec import Spec
 from sim.checks.timeline import format_call_time, format_op, format_return_time
+from sim.checks.verdict import InternalOp, internal_ops_of
 
 OPERATIONS_MAX = 12_000
 _TEXT_MAX = 80
@@ -37,6 +38,7 @@ class Operations:
     """
 
     number: list[int]
+    """Negative for an operation between servers, whose own number may be that of a client's operation."""
     at: list[int]
     took: list[int]
     """The duration, or -1 if the operation never returned."""
@@ -100,11 +102,14 @@ def operations_of(recording: Recording, involved_ops: set[int]) -> Operations:
     """Build the table. If the history is too long, keep `involved_ops` and fill up with the earliest operations."""
     history = recording.run.history
     node_index = {name: number for number, name in enumerate(recording.nodes)}
-    rows = [op for op in history if op.client in node_index]
-    total = len(rows)
-    if total > OPERATIONS_MAX:
-        selected = sorted(rows, key=lambda op: (op.op not in involved_ops, op.op))[:OPERATIONS_MAX]
-        rows = sorted(selected, key=lambda op: op.call)
+    client_ops = [op for op in history if op.client in node_index]
+    internal = [replace(op, op=-number) for number, op in enumerate(internal_ops_of(recording.run.failed), 1)]
+    total = len(client_ops) + len(internal)
+    if len(client_ops) > OPERATIONS_MAX:
+        selected = sorted(client_ops, key=lambda op: (op.op not in involved_ops, op.op))[:OPERATIONS_MAX]
+        client_ops = sorted(selected, key=lambda op: op.call)
+    rows: list[Op | InternalOp] = [*client_ops, *internal]
+    rows.sort(key=lambda op: op.call_ns)
     verbs, keys, texts = StringTable(), StringTable(), StringTable()
     return Operations(
         number=[op.op for op in rows],
@@ -119,12 +124,12 @@ def operations_of(recording: Recording, involved_ops: set[int]) -> Operations:
         keys=keys.strings,
         texts=texts.strings,
         outcomes=OUTCOMES,
-        involved=sorted(involved_ops),
+        involved=sorted(involved_ops.union(op.op for op in internal)),
         total=total,
     )
 
 
-def _key(op: Op) -> str:
+def _key(op: Op | InternalOp) -> str:
     return escape_and_truncate("(no key)" if op.key is None else op.key, _TEXT_MAX)
 
 
@@ -138,6 +143,8 @@ def check_linearizability(recording: Recording) -> LinearizabilityResults:
         if is_checked and not has_spec
         else ""
     )
+    if internal_ops_of(run.failed):
+        note = "Of the operations between servers, only those that show the violation are drawn."
     results = LinearizabilityResults(witnesses=[], contradictions=[], note=note)
     for history, spec in _histories(recording):
         try:

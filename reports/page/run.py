@@ -200,7 +200,7 @@ def _run_data(
 
 def _involved_operations(verdict: Verdict | None, causal_trace: list[TraceRecord]) -> set[int]:
     """Return the numbers of the operations that the verdict names, or else of those in the causal trace."""
-    if verdict is None:
+    if verdict is None or verdict.internal_ops:
         return set()
     return set(verdict.involved) or {
         entry.operation_number for entry in causal_trace if entry.code in (codes.CALL, codes.RETURN)

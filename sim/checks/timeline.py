@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from sim.checks.history import NEVER_RETURNED, Op
 from sim.checks.impact import Impact
 from sim.checks.notation import format_arguments, format_short
+from sim.checks.verdict import InternalOp
 from sim.world.units import format_ns
 
 if TYPE_CHECKING:
@@ -79,11 +80,13 @@ def active_faults(ops: Sequence[Op], faults: Sequence[FaultSpan]) -> list[FaultS
     return [fault for fault in faults if fault.covers(first, last)]
 
 
-def format_op(op: Op) -> str:
+def format_op(op: Op | InternalOp) -> str:
     """Format an operation without its client. The text starts with its verb, `op.f`.
 
     ``put(18)#74`` is operation number 74, a put of 18. ``get#83 of 17`` is a get that returned 17.
     """
+    if isinstance(op, InternalOp):
+        return op.text
     arg = format_arguments(op.arg)
     if op.outcome != "ok":
         return f"{op.f}{arg}#{op.op} ?"

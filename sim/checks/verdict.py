@@ -1,14 +1,41 @@
 """The result of one check on one simulated run: pass, fail or unknown, with an explanation."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, Literal
 
 from sim.deprecation import with_old_names
 from sim.output.card import STATUS_LABELS, html_table
+from sim.world.units import format_ns
 
 Status = Literal["pass", "fail", "unknown"]
 NO_CLIENTS: Final = "no-clients"
 """The `variant` of an idle verdict on a system without clients, such as the database behind a service."""
+
+
+@dataclass(frozen=True)
+class InternalOp:
+    """An operation that one server called on another, and that is therefore missing from the run's history.
+
+    The fields are named as in `Op`. Keys and values are text, so that a saved run can show them without its model.
+    """
+
+    op: int
+    """The number in the check's own history. A client's operation may have the same number."""
+    client: str
+    f: str
+    key: str
+    text: str
+    """The verb with its argument and result, such as ``get#22 of nil``."""
+    outcome: str
+    call_ns: int
+    ret_ns: int | None
+    record: int
+    """The trace record at which the operation returned. If it never returned, the record at which it was called."""
+
+    def __str__(self) -> str:
+        end = "never returned" if self.ret_ns is None else f"returned at {format_ns(self.ret_ns)}"
+        return f"{self.client}: {self.text} on key {self.key}, called at {format_ns(self.call_ns)}, {end}"
 
 
 @dataclass(frozen=True)
@@ -47,6 +74,10 @@ class Verdict:
     """The check's later failures in this run that have other identities."""
     known: str = ""
     """The reason that the scenario gives for this failure under `known`, if it lists the failure."""
+    internal_ops: tuple[InternalOp, ...] = ()
+    """The operations between servers that show the violation. Their records belong in `evidence` too."""
+    layers: tuple[str, ...] = ()
+    """The layers of a layered system in which the check failed or is undecided, lowest first."""
 
     def __post_init__(self) -> None:
         if self.aliases:
@@ -70,6 +101,11 @@ class Verdict:
     def _repr_html_(self) -> str:
         rows = [(STATUS_LABELS[self.status], self.check, self.detail)]
         return html_table(self.check, (), ("verdict", "check", "detail"), rows, (*self.because, *self.notes))
+
+
+def internal_ops_of(verdicts: Iterable[Verdict]) -> list[InternalOp]:
+    """Return the distinct internal operations that the verdicts cite, in call order."""
+    return sorted(dict.fromkeys(op for verdict in verdicts for op in verdict.internal_ops), key=lambda op: op.call_ns)
 
 
 def nothing_judged(check: str, why: str, kind: str = "invariant", notes: tuple[str, ...] = ()) -> Verdict:

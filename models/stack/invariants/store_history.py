@@ -28,7 +28,7 @@ from models.veristore.protocol.machine import commands, queries, replies
 from sim import Check, Emitted, RunRecord, Verdict
 from sim.checks import SPECS, Budget, History, Op
 from sim.checks.history import NEVER_RETURNED
-from sim.checks.linearizability.linearizable import judge, why_nothing_to_judge
+from sim.checks.linearizability.linearizable import judge, why_nothing_to_judge, with_internal_ops
 from sim.invariants import nothing_judged, sees
 
 PRECONDITION_FAILED = 412
@@ -97,28 +97,26 @@ class StoreLinearizable(Check):
         if not verdicts:
             return nothing_judged(self.name, "; ".join(left_out) or "no layer read from the store", "history")
         for status in ("fail", "unknown"):
-            for layer, verdict in verdicts.items():
-                if verdict.status == status:
-                    return replace(verdict, detail=f"{layer}: {verdict.detail}")
+            if layers := tuple(layer for layer, verdict in verdicts.items() if verdict.status == status):
+                lowest = verdicts[layers[0]]
+                return replace(lowest, detail=f"{layers[0]}: {lowest.detail}", layers=layers)
         details = [f"{layer}: {verdict.detail}" for layer, verdict in verdicts.items()]
         work = sum(verdict.work for verdict in verdicts.values())
         return Verdict(self.name, "pass", "; ".join((*details, *left_out)), "history", work=work)
 
     def _judge(self, layer: str, calls: Sequence[_Call], record: RunRecord) -> Verdict | None:
-        history, call_of_op = _history_of(calls)
+        history = _history_of(calls)
         if why_nothing_to_judge(history, SPECS["kv"]):
             return None
         verdict = judge(history, SPECS["kv"], Budget(self._budget), record.faults)
-        if verdict.status == "fail":  # `involved` would refer to the clients' operations, so cite trace records instead
-            involved = [call_of_op[op] for op in verdict.involved]
-            evidence = {(call.reply or call.call).record for call in involved}
-            verdict = replace(verdict, involved=(), evidence=tuple(sorted(evidence)), variant=layer)
+        if verdict.status == "fail":
+            verdict = replace(with_internal_ops(verdict, history), variant=layer)
             self._verdicts.add(layer, replace(verdict, check=f"{layer}/{self.name}"))
         return verdict
 
 
-def _history_of(calls: Sequence[_Call]) -> tuple[History, list[_Call]]:
-    """Return the history, and the call behind each of its operations. Keys that are only written are left out."""
+def _history_of(calls: Sequence[_Call]) -> History:
+    """Keys that are only written are left out."""
     translator = _Translator()
     accesses = [(call, access) for call in calls for access in translator.accesses(call)]
     observed = {access.key for _, access in accesses if access.verb in ("get", "cas")}
@@ -138,10 +136,11 @@ def _history_of(calls: Sequence[_Call]) -> tuple[History, list[_Call]]:
             ret=call.ended * scale + number if call.reply else NEVER_RETURNED,
             call_ns=call.call.t_ns,
             ret_ns=call.reply.t_ns if call.reply else None,
+            record=(call.reply or call.call).record,
         )
         for number, (call, access) in enumerate(accesses)
     ]
-    return History(ops), [call for call, _ in accesses]
+    return History(ops)
 
 
 class _Translator:

@@ -11,6 +11,13 @@ function view(title, caption, name, label) {
 
 function laneLabel(plot, y, name, paint = {}) { plot.text(axis.left - 8, y, truncateToWidth(name, axis.left - 12), { anchor: "end", ...paint }); }
 
+// Label a lane with the name of its node and, in a layered system, with the node's role.
+function nodeLabel(plot, y, node, paint = {}) {
+  const { name, part } = PAGE.lanes[node];
+  laneLabel(plot, y, name, paint);
+  if (part) plot.text(10, y, truncateToWidth(part, axis.left - 22 - textWidth(name, true)), { class: "soft", mark: "role" });
+}
+
 function addFaults() {
   if (!PAGE.faults.length) return;
   const kinds = [...new Set(PAGE.faults.map((fault) => fault.kind))];

@@ -13,7 +13,7 @@ function addHistory() {
   const involved = new Set([...OPS.involved, ...contradictions.flatMap((item) => item.operations)]);
   listContradictions(figure, contradictions);
   const groups = groupByKey(contradictions, involved);
-  let showAllKeys = false;
+  let showAllKeys = false, boxes = [];
   const idleNote = el("p", { class: "soft more user" });
   const more = el("button", { type: "button", class: "more", on: { click: () => { showAllKeys = !showAllKeys; scheduleRedraw(); } } });
   figure.section.append(idleNote, more);
@@ -37,7 +37,8 @@ function addHistory() {
       plot.text(0, top + 11, truncateToWidth(`key ${group.key}`, axis.width * 0.6), { class: "strong" });
       plot.add("back", "path", { d: `M0 ${top + 15.500}H${axis.width}`, stroke: "var(--hair)" });
       const laneOf = new Map(group.clients.map((client, lane) => [client, top + 18 + lane * rowHeight]));
-      for (const [client, y] of laneOf) laneLabel(plot, y + 9, PAGE.lanes[client].name, { class: "soft" });
+      for (const [client, y] of laneOf) nodeLabel(plot, y + 9, client, { class: "soft" });
+      boxes = group.rows.map((row) => [axis.x(OPS.at[row]), laneOf.get(OPS.client[row]), axis.x(endTime(row)) - axis.x(OPS.at[row]), 10]);
       for (const row of group.rows) drawOperation(plot, row, laneOf.get(OPS.client[row]), rowHeight - 3);
       drawWitness(plot, group, laneOf, rowHeight);
       drawContradiction(plot, group, laneOf, rowHeight);
@@ -64,7 +65,16 @@ function addHistory() {
     if (outcome === UNKNOWN) plot.text(Math.max(a, axis.left) + 3, y + 9, "?", { layer: "marks", color: "k5" });
     if (involved.has(OPS.number[row])) plot.rect(a - 1.5, y - 1.5, Math.max(4, b - a) + 3, rowHeight + 3, { color: "fail", width: 1.5, forceSvg: true, mark: "involved", ref });
     const left = Math.max(a, axis.left) + 3, room = Math.min(b, axis.width) - left - 2;
-    if (room > 26 && outcome !== FAILED) plot.text(left + (outcome === UNKNOWN ? 9 : 0), y + 9, truncateToWidth(OPS.texts[OPS.text[row]], room - (outcome === UNKNOWN ? 9 : 0)), { layer: "marks", color: reads || outcome === UNKNOWN || dim < 1 ? "ink" : "paper" });
+    const text = OPS.texts[OPS.text[row]];
+    if (involved.has(OPS.number[row]) && room < textWidth(text) && labelBeside(plot, text, a, b, y)) return;
+    if (room > 26 && outcome !== FAILED) plot.text(left + (outcome === UNKNOWN ? 9 : 0), y + 9, truncateToWidth(text, room - (outcome === UNKNOWN ? 9 : 0)), { layer: "marks", color: reads || outcome === UNKNOWN || dim < 1 ? "ink" : "paper" });
+  }
+  // Label a bar that is too short for its text, on a side where no other bar or label is. Return whether there was room.
+  function labelBeside(plot, text, a, b, y) {
+    const widthPx = textWidth(text, true);
+    const x = [Math.max(b, a + 4) + 6, a - 6 - widthPx].find((left) => left >= axis.left && left + widthPx <= axis.width && reserveLabelBox(boxes, left, y, widthPx, 10));
+    if (x !== undefined) plot.text(x, y + 9, text, { class: "halo strong", color: "fail", mark: "involved-label" });
+    return x !== undefined;
   }
   // The bar of an unknown operation ends at the client's next call.
   function nextCallTimes() {

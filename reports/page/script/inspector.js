@@ -45,7 +45,7 @@ function inspectOperation(row) {
   chain = new Set();
   const took = OPS.took[row] < 0 ? "never returned" : `${formatInstant(OPS.at[row] + OPS.took[row], 1e3)}, after ${formatTime(OPS.took[row])}`;
   inspectorNode.replaceChildren(el("h2", { class: "user" }, OPS.texts[OPS.text[row]]), rows(["client", PAGE.lanes[OPS.client[row]].name], ["key", OPS.keys[OPS.key[row]]], ["outcome", OPS.outcomes[OPS.outcome[row]]],
-    ["called", formatInstant(OPS.at[row], 1e3)], ["returned", took], ["number", String(OPS.number[row])]));
+    ["called", formatInstant(OPS.at[row], 1e3)], ["returned", took], ["number", OPS.number[row] < 0 ? "" : String(OPS.number[row])]));
   scheduleRedraw();
 }
 

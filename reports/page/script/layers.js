@@ -26,7 +26,7 @@ function addLayers() {
   }
   const nodesOf = new Map(LAYERS.map((name) => [name, new Set(PAGE.lanes.map((lane, node) => node).filter((node) => PAGE.lanes[node].layer === name))]));
   const faultsOf = new Map(LAYERS.map((name) => [name, PAGE.faults.filter((fault) => !fault.skipped && fault.nodes.some((node) => nodesOf.get(name).has(node)))]));
-  figure.plot.tooltipLines = (layer) => [layer.name, layer.verdict, layer.gauge && `${layer.gauge}: ${valueAt(layer, axis.cursor ?? axis.since) ?? 0}`, "click: fold or unfold its nodes among the messages"];
+  figure.plot.tooltipLines = (layer) => [layer.name, layer.undecided && !layer.violated ? "a check of this layer is undecided" : layer.verdict, layer.gauge && `${layer.gauge}: ${valueAt(layer, axis.cursor ?? axis.since) ?? 0}`, "click: fold or unfold its nodes among the messages"];
   figure.plot.onClick = (layer) => fold(layer.name);
   const bandHeight = 38, gap = 11;
   VIEWS.push({ draw() {
@@ -38,7 +38,7 @@ function addLayers() {
       const top = number * (bandHeight + gap) + 4;
       plot.add("back", "path", { d: `M0 ${(top + bandHeight).toFixed(1)}H${axis.width}`, stroke: "var(--lane)" });
       laneLabel(plot, top + 13, layer.name, { class: "strong", color: layer.violated ? "fail" : undefined });
-      plot.text(axis.left - 8, top + 27, layer.verdict ? (layer.violated ? "violated" : "kept all") : "", { anchor: "end", class: "soft", color: layer.violated ? "fail" : undefined });
+      plot.text(axis.left - 8, top + 27, statusOf(layer), { anchor: "end", class: "soft", color: layer.violated ? "fail" : undefined });
       drawActivity(plot, layer, top, bandHeight);
       drawGauge(plot, layer, top, bandHeight);
       for (const fault of faultsOf.get(layer.name)) {
@@ -49,6 +49,11 @@ function addLayers() {
       plot.hit(0, top + bandHeight / 2, axis.width, top + bandHeight / 2, layer, bandHeight / 2);
     });
   } });
+}
+
+function statusOf(layer) {
+  if (layer.violated) return layer.blamed ? "violated" : "also violated";
+  return layer.undecided ? "undecided" : layer.verdict && "kept all";
 }
 
 function drawActivity(plot, layer, top, bandHeight) {

@@ -21,12 +21,12 @@ from sim.checks.linearizability.decision import Decision
 from sim.checks.linearizability.explain import Explanation, explain, format_part
 from sim.checks.linearizability.online import OnlineChecker
 from sim.checks.linearizability.portfolio import Algorithm, decide
-from sim.checks.notation import format_datum
+from sim.checks.notation import format_datum, format_name
 from sim.checks.specs import SPECS
 from sim.checks.specs.spec import Spec
-from sim.checks.timeline import FaultSpan, format_id, format_return_time, timeline
+from sim.checks.timeline import FaultSpan, format_id, format_op, format_return_time, timeline
 from sim.checks.values import strictly_equal
-from sim.checks.verdict import Verdict
+from sim.checks.verdict import InternalOp, Verdict
 from sim.world.operations import OperationRow
 
 _SHOWN_MAX = 16
@@ -121,6 +121,21 @@ def judge(
     return Verdict(
         name, decision.status, detail, kind="history", algorithm=decision.algorithm, work=decision.work, notes=notes
     )
+
+
+def with_internal_ops(verdict: Verdict, history: History) -> Verdict:
+    """Adapt a verdict on a history that a check has recorded between servers, so that reports can show its operations.
+
+    `involved` would refer to the clients' operations. Each `record` in `history` must be as `InternalOp` defines it.
+    """
+    ops = tuple(
+        InternalOp(
+            op.op, op.client, op.f, format_name(op.key), format_op(op), op.outcome, op.call_ns, op.ret_ns, op.record
+        )
+        for op in history
+        if op.op in verdict.involved
+    )
+    return replace(verdict, involved=(), internal_ops=ops, evidence=tuple(sorted({op.record for op in ops})))
 
 
 def _fail(decision: Decision, history: History, spec: Spec, faults: Sequence[FaultSpan]) -> Verdict:

@@ -21,7 +21,7 @@ from sim.explore.debugger.steps import Step, Stepper, Stop, packets_in_flight
 from sim.explore.debugger.values import ABSENT
 from sim.explore.failure import CRASH_CHECK
 from sim.explore.fault_words import with_fault_settings
-from sim.explore.traces.causal_trace import RankedSelection, evidence_records, trigger_of
+from sim.explore.traces.causal_trace import RankedSelection, evidence_records, trigger_of, with_cited_ops
 from sim.explore.traces.lies import with_lies
 from sim.explore.traces.records import TraceRecord, format_payload, records_of, type_names_of
 from sim.explore.traffic.connections import connections_of, with_speech
@@ -95,6 +95,7 @@ class Timeline:
         records = records_of(decoded, previous_task_steps=world.trace.follows)
         records = with_lies(records, world.alterations.entries, names.current)
         self.connections = connections_of(records) if self.programs else []
+        records = with_cited_ops(records, self.run.failed if self.run else ())
         self.records = with_fault_settings(with_speech(records, self.connections), self.run.fired if self.run else ())
         self._causes = RankedSelection(self.records)
         self.messages = list(self._messages(world))
@@ -154,7 +155,8 @@ class Timeline:
     def guilty_record(self) -> TraceRecord:
         """Return the record of the violation. If a client only saw it, return the server's step that answered."""
         violation = record = self.record(self.violation)
-        while self.crash is None and record.node in self.clients:
+        callers = {*self.clients, *(op.client for op in violation.internal_ops)}
+        while self.crash is None and record.node in callers:
             cause = self.cause_of(record)
             if cause is None or (record.code == codes.WAKE and cause.t_ns != record.t_ns):  # no answer came
                 return violation

@@ -10,9 +10,10 @@ means that a node starts, crashes, pauses or resumes. CALL and RETURN bracket a 
 
 import re
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from itertools import takewhile
 
-from sim.checks.verdict import Verdict
+from sim.checks.verdict import InternalOp, Verdict, internal_ops_of
 from sim.explore.traces.records import TraceRecord
 from sim.world import trace as codes
 from sim.world.units import format_ns
@@ -67,6 +68,14 @@ def evidence_records(records: Sequence[TraceRecord], verdict: Verdict) -> list[T
 
     evidence = [record for record in records if is_evidence(record)]
     return evidence or [record for record in records if record.code == codes.EMIT and record.t_ns == verdict.at_ns]
+
+
+def with_cited_ops(records: Sequence[TraceRecord], verdicts: Sequence[Verdict]) -> list[TraceRecord]:
+    """Attach the verdicts' internal operations to their records. The trace has no records of its own for them."""
+    ops: dict[int, tuple[InternalOp, ...]] = {}
+    for op in internal_ops_of(verdicts):
+        ops[op.record] = (*ops.get(op.record, ()), op)
+    return [replace(record, internal_ops=ops[record.number]) if record.number in ops else record for record in records]
 
 
 def trigger_of(records: Sequence[TraceRecord], record: TraceRecord) -> TraceRecord:

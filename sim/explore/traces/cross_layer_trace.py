@@ -26,6 +26,7 @@ from sim.explore.traces.causal_trace import (
     RankedSelection,
     causal_trace,
     evidence_records,
+    with_cited_ops,
 )
 from sim.explore.traces.layers import LayerView
 from sim.explore.traces.records import TraceRecord
@@ -44,7 +45,8 @@ def causal_trace_of(
     records: Sequence[TraceRecord], verdict: Verdict, layer_view: LayerView | None
 ) -> list[TraceRecord]:
     """Return the records that led to a violation, in order. `layer_view` is None for a system without layers."""
-    return causal_trace(records, verdict) if layer_view is None else cross_layer_trace(records, verdict, layer_view)
+    trace = causal_trace(records, verdict) if layer_view is None else cross_layer_trace(records, verdict, layer_view)
+    return with_cited_ops(trace, [verdict])
 
 
 def layer_summary(run: Run, verdict: Verdict, records: Sequence[TraceRecord], layer_view: LayerView) -> str:

@@ -12,6 +12,7 @@ from types import ModuleType
 from typing import Any
 from zlib import crc32
 
+from sim.checks.verdict import InternalOp
 from sim.execution.deploy import deploy
 from sim.explore.traces.current_names import CurrentNames, NodePackages, decoded_types, has_decoded_type
 from sim.explore.traces.wake_causes import causes_of_wakes
@@ -66,6 +67,8 @@ class TraceRecord:
     """What only the whole run shows: the requests or replies in a TCP segment, or the settings of a fault."""
     lie: "Lie | None" = None
     """Set if a Byzantine fault altered or forged this message."""
+    internal_ops: tuple[InternalOp, ...] = ()
+    """The operations between servers that a verdict cites at this record."""
 
     @property
     def node(self) -> str:
@@ -143,6 +146,9 @@ class TraceRecord:
             return f"fault {self.fields[0]} begins: {self.in_words}"
         fields = (*self.fields[:4], [f"`{self.in_words}`"], *self.fields[5:]) if self.in_words else self.fields
         text = str(_FORMATTERS[self.code](*fields))
+        if self.internal_ops:
+            ops = "; ".join(map(str, self.internal_ops))
+            text = ops if self.code == codes.WAKE else f"{text}; {ops}"
         return text if self.lie is None else f"{text}; {self.lie}"
 
     def describe_with_ns(self) -> str:

@@ -26,10 +26,12 @@ class LowestViolation(Check):
         violations, summary = self._verdicts.violations(), self._verdicts.summary()
         if not violations:
             return Verdict(self.name, "pass", "every layer kept its own guarantees", because=summary)
-        lowest = violations[0]
-        layer = lowest.check.partition("/")[0]
+        layers = tuple(violation.check.partition("/")[0] for violation in violations)
+        lowest, layer = violations[0], layers[0]
         below = self._verdicts.passing_below(layer)
         detail = f"{' and '.join(below)} kept all guarantees; " if below else ""
         detail += f"{layer} is the lowest layer that has a violation: {lowest.check}: {lowest.detail}"
         variant = f"{lowest.check}/{lowest.variant}".rstrip("/")
-        return replace(lowest, check=self.name, kind="invariant", detail=detail, because=summary, variant=variant)
+        return replace(
+            lowest, check=self.name, kind="invariant", detail=detail, because=summary, variant=variant, layers=layers
+        )
