@@ -78,6 +78,8 @@ def lanes_of(recording: Recording) -> list[Lane]:
 def _layer_and_role(recording: Recording, name: str) -> tuple[str, str]:
     layer_view = recording.layer_view
     layer, _, role = ("" if layer_view is None else layer_view.layering.role_of(name)).partition("/")
+    if layer and not role and name in recording.run.servers:
+        role = "server"
     return escape_and_truncate(layer, 40), escape_and_truncate(role, 40)
 
 

@@ -3,7 +3,7 @@
 The causal trace is the subset of trace records that led to the violation.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import cast
 
@@ -46,6 +46,7 @@ from sim.world.units import MS, format_count, format_ns
 
 PAYLOAD_TEXT_BYTES_MAX = 190_000
 """The size limit for the formatted fields of all messages and events together."""
+_END_TO_END = "end to end"  # the group of the checks that belong to no layer
 
 
 @dataclass(frozen=True)
@@ -95,6 +96,15 @@ class CheckLine:
 
 
 @dataclass(frozen=True)
+class CheckGroup:
+    """The checks of one layer that passed or had nothing to judge. The page shows them folded."""
+
+    name: str
+    summary: str
+    lines: list[CheckLine]
+
+
+@dataclass(frozen=True)
 class ShellCommand:
     """A labelled shell command that the reader can copy."""
 
@@ -126,6 +136,7 @@ def page_of(recording: Recording, needs: NeededFaults | None = None) -> str:
     data, left_out = _run_data(recording, verdict, records, view, needs)
     data = data if lead is None else replace(data, story=lead.lines)
     run = recording.run
+    checks, check_groups = _grouped_checks(recording)
     return render_page(
         "run",
         data,
@@ -135,7 +146,8 @@ def page_of(recording: Recording, needs: NeededFaults | None = None) -> str:
         about=escape_and_truncate(recording.loaded.scenario.about, 600),
         verdict=run.verdict,
         main_check=None if verdict is None else _check_line(verdict, 700),
-        checks=[_check_line(verdict) for verdict in sorted(run.checks, key=_failures_first)],
+        checks=checks,
+        check_groups=check_groups,
         summary=escape_and_truncate(_checks_summary(run), 400),
         commands=_commands(recording),
         expected=escape_and_truncate(run.expect.replace("violates", "to violate"), 80) if run.expect != "pass" else "",
@@ -233,10 +245,42 @@ def _checks_summary(run: Run) -> str:
     """Sum up a run in which no check failed or stayed undecided."""
     if run.verdict == "unknown":
         return run.unknown_reason
-    idle = sum(verdict.idle for verdict in run.checks)
-    held = len(run.checks) - idle
-    if idle:
-        return f"{held} check{' holds' if held == 1 else 's hold'}; {idle} had nothing to judge."
+    return _count_checks(run.checks)
+
+
+def _grouped_checks(recording: Recording) -> tuple[list[CheckLine], list[CheckGroup]]:
+    """Return the checks to show at once, and the rest by layer.
+
+    A layered system has hundreds of checks. Only those that failed, are undecided or are named by the scenario stay open.
+    """
+    run = recording.run
+    layers = () if recording.layer_view is None else recording.layer_view.layering.layers
+    shown = []
+    folded: dict[str, list[Verdict]] = {name: [] for name in (_END_TO_END, *reversed(layers))}
+    for verdict in run.checks:
+        if layers and verdict.check in run.model_check_names and (verdict.status == "pass" or verdict.idle):
+            layer, slash, _ = verdict.check.partition("/")
+            folded[layer if slash and layer in layers else _END_TO_END].append(verdict)
+        else:
+            shown.append(verdict)
+    groups = [
+        CheckGroup(
+            escape_and_truncate(name, 40),
+            _count_checks(verdicts, are_all=False),
+            [_check_line(verdict) for verdict in sorted(verdicts, key=lambda verdict: verdict.idle)],
+        )
+        for name, verdicts in folded.items()
+        if verdicts
+    ]
+    return [_check_line(verdict) for verdict in sorted(shown, key=_failures_first)], groups
+
+
+def _count_checks(verdicts: Sequence[Verdict], *, are_all: bool = True) -> str:
+    idle = sum(verdict.idle for verdict in verdicts)
+    held = len(verdicts) - idle
+    if idle or not are_all:
+        rest = f"; {idle} had nothing to judge" if idle else ""
+        return f"{held} check{' holds' if held == 1 else 's hold'}{rest}."
     return "The only check holds." if held == 1 else f"All {held} checks hold."
 
 

@@ -27,7 +27,7 @@ function addFields() {
   const note = el("span", { class: "soft" }), grid = el("div", { class: "nodes" });
   viewsNode.append(el("section", { class: "fields", id: "fields" }, el("h2", {}, "Fields of each node ", note), grid));
   const cards = PAGE.lanes.map((lane, node) => {
-    const card = el("details", { open: !lane.client && node < 8, "data-node": lane.name, on: { toggle: () => fill(node) } }, el("summary", { class: "user" }, lane.name), el("dl"));
+    const card = el("details", { open: !lane.client && (LAYERS.length ? PAGE.story.some((line) => line.node === lane.name) : node < 8), "data-node": lane.name, on: { toggle: () => fill(node) } }, el("summary", { class: "user" }, lane.part ? `${lane.layer}/${lane.part} ${lane.name}` : lane.name), el("dl"));
     if (fieldRows[node].size) grid.append(card);
     return card;
   });

@@ -1,10 +1,39 @@
 // Draws a band per layer of a layered system, with its activity, load and verdict. Also groups node lanes by layer.
-const folded = new Set();
+// Only the layers involved in the violation start open: the layer that is blamed, and those of the causal trace.
+const causalLayers = new Set(PAGE.lanes.filter((lane) => PAGE.story.some((line) => line.node === lane.name)).map((lane) => lane.layer));
+const folded = new Set(PAGE.layers.filter((layer) => !layer.blamed && !causalLayers.has(layer.name)).map((layer) => layer.name));
 const LAYERS = PAGE.layers.map((layer) => layer.name);
 const layerRank = (node) => { const rank = LAYERS.indexOf(PAGE.lanes[node].layer); return rank < 0 ? LAYERS.length : rank; };
 
 // Order nodes by layer, from the clients down. Without layers the order is unchanged.
 function byLayer(nodes) { return LAYERS.length ? [...nodes].sort((a, b) => layerRank(a) - layerRank(b) || a - b) : nodes; }
+
+// Return the rows of a view: a header for each layer, then a row for each of its nodes unless the layer is folded.
+// `nodes` lists the nodes that are drawn on a row.
+function rowsByLayer(nodes) {
+  const rows = [];
+  let header = null;
+  for (const node of byLayer(nodes)) {
+    const layer = PAGE.lanes[node].layer;
+    if (layer && layer !== header?.layer) rows.push((header = { layer, nodes: [] }));
+    if (folded.has(layer)) header.nodes.push(node); else rows.push({ nodes: [node] });
+  }
+  return rows;
+}
+
+function layerLabel(plot, name, y) {
+  const isViolated = PAGE.layers.some((layer) => layer.name === name && layer.violated);
+  plot.text(0, y, `${folded.has(name) ? "▸" : "▾"} ${name}`, { class: "strong halo", color: isViolated ? "fail" : undefined, mark: "layer-label" });
+  plot.hit(0, y - 4, axis.left - 10, y - 4, { layer: name }, 7);
+}
+
+// Make the layer labels of a plot respond to the pointer. Call this after setting the plot's own handlers.
+function addFolding(plot) {
+  const { tooltipLines, onClick } = plot;
+  const members = (name) => PAGE.lanes.filter((lane) => lane.layer === name).map((lane) => `${lane.part} ${lane.name}${lane.byzantine ? " (Byzantine)" : ""}`.trim()).join(", ");
+  plot.tooltipLines = (ref) => (ref.layer ? [ref.layer, members(ref.layer), "click: fold or unfold its nodes"] : tooltipLines(ref));
+  plot.onClick = (ref) => (ref.layer ? fold(ref.layer) : onClick?.(ref));
+}
 
 const foldButtons = new Map();
 function fold(name) {
@@ -19,16 +48,16 @@ function addLayers() {
   const figure = view("Layers", "load (line), activity (area), faults (bars above)", "layers",
     "The layers of the system over time: activity, load and faults");
   for (const name of LAYERS) {
-    const button = el("button", { type: "button", class: "fold", "aria-pressed": "true", title: "show its nodes among the messages, or one lane for all of them" }, name);
+    const button = el("button", { type: "button", class: "fold", "aria-pressed": String(!folded.has(name)), title: "show a lane for each of its nodes, or one lane for all of them" }, name);
     button.addEventListener("click", () => fold(name));
     foldButtons.set(name, button);
     figure.legend.append(button);
   }
   const nodesOf = new Map(LAYERS.map((name) => [name, new Set(PAGE.lanes.map((lane, node) => node).filter((node) => PAGE.lanes[node].layer === name))]));
   const faultsOf = new Map(LAYERS.map((name) => [name, PAGE.faults.filter((fault) => !fault.skipped && fault.nodes.some((node) => nodesOf.get(name).has(node)))]));
-  figure.plot.tooltipLines = (layer) => [layer.name, layer.undecided && !layer.violated ? "a check of this layer is undecided" : layer.verdict, layer.gauge && `${layer.gauge}: ${valueAt(layer, axis.cursor ?? axis.since) ?? 0}`, "click: fold or unfold its nodes among the messages"];
+  figure.plot.tooltipLines = (layer) => [layer.name, layer.undecided && !layer.violated ? "a check of this layer is undecided" : layer.verdict, layer.gauge && `${layer.gauge}: ${valueAt(layer, axis.cursor ?? axis.since) ?? 0}`, "click: fold or unfold its nodes"];
   figure.plot.onClick = (layer) => fold(layer.name);
-  const bandHeight = 38, gap = 11;
+  const [bandHeight, gap] = LAYERS.length > 8 ? [30, 6] : [38, 11];
   VIEWS.push({ draw() {
     const plot = figure.plot;
     plot.begin(PAGE.layers.length * (bandHeight + gap) + 4, false);
@@ -82,8 +111,6 @@ function drawGauge(plot, layer, top, bandHeight) {
 
 // Draw a header above the nodes of each layer. A collapsed layer uses its header as its only lane.
 function layerHeader(plot, name, y) {
-  const layer = PAGE.layers.find((item) => item.name === name), off = folded.has(name);
-  plot.add("back", "path", { d: `M0 ${y}H${axis.width}`, stroke: "var(--lane)", "stroke-width": off ? 2.4 : 0.8, "data-mark": "layer" });
-  plot.text(0, y - 4, `${off ? "▸" : "▾"} ${name}`, { class: "strong halo", color: layer && layer.violated ? "fail" : undefined });
-  plot.hit(0, y - 8, axis.left, y - 8, { layer: name }, 8);
+  plot.add("back", "path", { d: `M0 ${y}H${axis.width}`, stroke: "var(--lane)", "stroke-width": folded.has(name) ? 2.4 : 0.8, "data-mark": "layer" });
+  layerLabel(plot, name, y - 4);
 }

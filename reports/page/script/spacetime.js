@@ -2,7 +2,7 @@
 const hidden = { kinds: new Set(), fates: new Set(), nodes: new Set() };
 let searchMatches = null, selected = null, chain = new Set();
 const ARROWS_MAX = 2600, DOTS_MAX = 700;
-// Across more lanes than this, more arrows than this overprint each other.
+// Among more nodes than this, more arrows than this overprint each other.
 const CROWDED_LANES = 12, CROWDED_ARROWS = 300;
 
 function kindPaint(kind) { return kind < 7 ? { color: `k${kind}`, dash: DASHES[kind] } : { color: "k7", dash: DASHES[7] }; }
@@ -14,8 +14,9 @@ function addSpaceTime() {
   if (!MESSAGES.size && !MARKS.size) return;
   const figure = view("Messages", "", "spacetime", "Space-time diagram: a lane for each node, an arrow for each message, a cross where one was lost");
   addFilters(figure);
-  figure.plot.tooltipLines = (entry) => (entry.layer ? [entry.layer, "click: fold or unfold its nodes"] : [nameOf(entry), entry[0] === MESSAGE ? content(MESSAGES.content[entry[1]]) : content(MARKS.content[entry[1]]), describeTiming(entry)]);
-  figure.plot.onClick = (entry) => (entry.layer ? fold(entry.layer) : inspect(entry));
+  figure.plot.tooltipLines = (entry) => [nameOf(entry), entry[0] === MESSAGE ? content(MESSAGES.content[entry[1]]) : content(MARKS.content[entry[1]]), describeTiming(entry)];
+  figure.plot.onClick = (entry) => inspect(entry);
+  addFolding(figure.plot);
   VIEWS.push({ draw() { draw(figure); } });
   function describeTiming([table, row]) {
     if (table === MARK) return formatInstant(MARKS.at[row], 1e3);
@@ -56,7 +57,7 @@ function draw(figure) {
   const inside = [];
   const last = lowerBound(MESSAGES.at, axis.until + maxLatency + 1);
   for (let i = lowerBound(MESSAGES.at, axis.since); i < last; i++) if (MESSAGES.sent[i] <= axis.until && !isHidden(i)) inside.push(i);
-  const isCrowded = new Set(y.values()).size > CROWDED_LANES && inside.length > CROWDED_ARROWS;
+  const isCrowded = nodes.length > CROWDED_LANES && inside.length > CROWDED_ARROWS;
   const rows = isCrowded ? notableMessages(inside) : inside.length > MARKS_MAX ? sampleMessages(inside, ARROWS_MAX) : inside;
   plot.begin(height, !isCrowded && inside.length > MARKS_MAX);
   drawBackground(plot);
@@ -125,9 +126,9 @@ function drawLane(plot, node, y, boxes) {
     from = Math.max(from, b);
   }
   plot.add("back", "path", { d: `M${from.toFixed(1)} ${y}H${axis.width}`, stroke: "var(--lane)", "stroke-width": lane.client ? 1 : 1.6 });
-  laneLabel(plot, y + 4, lane.name, { class: lane.client ? "soft" : "strong", color: lane.byzantine ? "fail" : undefined });
-  if (lane.byzantine) plot.text(axis.left - 8, y + 17, "corrupt", { color: "fail", anchor: "end" });
-  else if ((lane.part || lane.zone) && axis.left > 90) plot.text(0, y + 4, truncateToWidth(lane.part || lane.zone, lane.part ? 84 : 40), { class: "faint" });
+  nodeLabel(plot, y + 4, node, { class: lane.client ? "soft" : "strong", color: lane.byzantine ? "fail" : undefined });
+  if (lane.byzantine) plot.text(...(LAYERS.length ? [axis.left + 44, y - 4] : [axis.left - 8, y + 17]), "corrupt", { color: "fail", anchor: "end" });
+  else if (lane.zone && !lane.part && axis.left > 90) plot.text(0, y + 4, truncateToWidth(lane.zone, 40), { class: "faint" });
 }
 
 // How much of a lost message's arrow is drawn. It ends in the last gap before its receiver, so never on another node's lane.

@@ -7,24 +7,32 @@ function addStates() {
   const description = [top, progress && `${top ? "below: " : ""}${progress.name}, as it is at the right edge`].filter(Boolean).join("; ");
   const servers = [...new Set(PAGE.bands.flatMap((band) => band.tracks.map((track) => track.node)))].sort((a, b) => a - b);
   const changing = new Set([...numbers.flatMap((band) => band.tracks).filter((track) => track.at.length > 1 || !LAYERS.length), ...(role ? role.tracks.filter(changesRole) : [])].map((track) => track.node));
-  // Servers that change in the initial window come first.
-  const active = new Set(PAGE.bands.flatMap((band) => band.tracks).filter((track) => !LAYERS.length || track.at.some((at) => at > PAGE.view.since && at <= PAGE.view.until)).map((track) => track.node));
-  const nodes = byLayer(servers.filter((node) => changing.has(node))).sort((a, b) => active.has(b) - active.has(a)), steady = servers.length - nodes.length;
+  const nodes = servers.filter((node) => changing.has(node)), steady = servers.length - nodes.length;
   if (!nodes.length) return;
   const figure = view("State of each server", description + (steady ? `; not shown: ${plural(steady, "server")} whose state never changes` : ""), "states", `State of each server over time: ${description}`);
   const roleNames = role ? [...new Set(role.tracks.filter((track) => changing.has(track.node)).flatMap((track) => track.value))].filter(Boolean).sort() : [];
   const color = (roleName) => (roleName === "leader" ? "k0" : roleName === "candidate" ? "k5" : roleName === "follower" ? "lane" : `k${(roleNames.indexOf(roleName) + 2) % 8}`);
-  for (const roleName of roleNames) figure.legend.append(swatch(color(roleName), roleName));
   const track = (band, node) => band && band.tracks.find((item) => item.node === node);
   const maximum = progress ? progress.tracks.reduce((top, item) => Math.max(top, ...item.value), 1) : 1;
   figure.plot.tooltipLines = (node) => [PAGE.lanes[node].name, ...PAGE.bands.map((band) => { const item = track(band, node); return item ? `${band.name}: ${valueAt(item, axis.cursor ?? axis.since) ?? "?"}` : ""; })];
+  addFolding(figure.plot);
   VIEWS.push({ draw() {
     const plot = figure.plot, band = role || termBand ? 15 : 0, line = progress ? 17 : 0, row = band + line + 5;
-    plot.begin(nodes.length * row, false);
+    const rows = rowsByLayer(nodes), heightOf = (layer) => (layer ? 17 : row);
+    const shownRoles = new Set(rows.flatMap((item) => (item.layer ? [] : track(role, item.nodes[0])?.value ?? [])));
+    figure.legend.replaceChildren(...roleNames.filter((roleName) => shownRoles.has(roleName)).map((roleName) => swatch(color(roleName), roleName)));
+    plot.begin(rows.reduce((sum, item) => sum + heightOf(item.layer), 0), false);
     drawBackground(plot);
-    nodes.forEach((node, number) => {
-      const top = number * row;
-      laneLabel(plot, top + 12, PAGE.lanes[node].name, { class: "strong" });
+    let bottom = 0;
+    rows.forEach(({ layer, nodes: members }) => {
+      const top = bottom, node = members[0];
+      bottom += heightOf(layer);
+      if (layer) {
+        layerLabel(plot, layer, top + 12);
+        if (members.length) plot.text(axis.left + 4, top + 12, `${plural(members.length, "server")} folded`, { class: "soft" });
+        return;
+      }
+      nodeLabel(plot, top + 12, node, { class: "strong" });
       drawBand(plot, node, top + 1, band - 2);
       if (progress) drawLine(plot, track(progress, node), top + band + 2, line - 3);
       for (const gap of PAGE.lanes[node].gaps) {
