@@ -46,9 +46,17 @@ def failures_of(run: Run) -> tuple[FailureKind, ...]:
 
     Those that the scenario lists under `known` count only if there are no others.
     """
+    return tuple(details_by_failure(run))
+
+
+def details_by_failure(run: Run) -> dict[FailureKind, str]:
+    """Return the first message of each kind of failure, in the order of `failures_of`."""
     nodes = (*run.servers, *run.clients)
-    failed = (one for verdict in _in_order(run) for one in (verdict, *verdict.further))
-    return tuple(dict.fromkeys(_kind(verdict, nodes) for verdict in failed))
+    details: dict[FailureKind, str] = {}
+    for verdict in _in_order(run):
+        for failure in (verdict, *verdict.further):
+            details.setdefault(_kind(failure, nodes), failure.detail)
+    return details
 
 
 def first_failed_verdict(run: Run) -> Verdict | None:

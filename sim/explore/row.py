@@ -13,8 +13,8 @@ from sim.explore.failure import (
     CRASH_CHECK,
     DEAD_WORKER_CHECK,
     FailureKind,
+    details_by_failure,
     failure_of_crash,
-    failures_of,
     first_failed_verdict,
 )
 from sim.world.crash_site import CrashSite
@@ -84,6 +84,8 @@ class RunSummary:
     """For a run of real programs, the faults that hit work in progress on each system."""
     is_untested: bool = False
     """Whether the outcome is unknown only because no fault hit work in progress, which another seed's faults may do."""
+    further_details: tuple[str, ...] = ()
+    """The message of each failure after the first. Rows of earlier releases have none."""
 
     @property
     def failed(self) -> bool:
@@ -100,10 +102,9 @@ class RunSummary:
         return self.failures[0] if self.failures else None
 
     def detail_of(self, kind: FailureKind) -> str:
-        """Return the text of a failure. Unless it is the first, placeholders replace its nodes, times and values."""
-        return (
-            self.detail if kind == self.first_failure else kind.sentence or f"{kind.check} failed too; sim run says how"
-        )
+        """Return the message of a failure. If it was not saved, placeholders replace its nodes, times and values."""
+        details = dict(zip(self.failures, (self.detail, *self.further_details), strict=False))
+        return details.get(kind, kind.sentence or f"{kind.check} failed too; sim run says how")
 
 
 def summarise_run(
@@ -118,6 +119,7 @@ def summarise_run(
     """Summarise a run that was scheduled to end at `end_ns`."""
     first = first_failed_verdict(run) if run.verdict == "fail" else None
     is_known = bool(run.failed) and not run.new_failures
+    details = {} if is_known else details_by_failure(run)
     counts = run.counts
     skips = Counter((fault.kind, fault.reason) for fault in run.skipped)
     kinds: dict[str, int] = {}
@@ -132,7 +134,8 @@ def summarise_run(
         seed=run.seed,
         outcome="known" if is_known and run.as_expected else _OUTCOMES[run.verdict],
         as_expected=run.as_expected,
-        failures=() if is_known else failures_of(run),
+        failures=tuple(details),
+        further_details=tuple(details.values())[1:],
         check="" if first is None else first.check,
         detail=run.unknown_reason if first is None else first.detail,
         fingerprint=run.fingerprint,

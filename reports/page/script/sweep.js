@@ -7,7 +7,7 @@ const command = (row) => `${PAGE.before} ${seeds[row]}${PAGE.points[PAGE.cells.p
 const pointName = (number) => PAGE.points[number].axes.map(([path, value]) => `${path} = ${value}`).join(", ");
 function describeRun(row) {
   const kind = PAGE.cells.kind[row];
-  return [`seed ${seeds[row]}: ${PAGE.outcomes[PAGE.cells.outcome[row]]}`, pointName(PAGE.cells.point[row]), kind < 0 ? "" : `${letter(kind)}: ${PAGE.kinds[kind].check}  ${PAGE.kinds[kind].sentence}`, command(row)];
+  return [`seed ${seeds[row]}: ${PAGE.outcomes[PAGE.cells.outcome[row]]}`, pointName(PAGE.cells.point[row]), kind < 0 ? "" : `${letter(kind)}: ${PAGE.kinds[kind].check}, as in seed ${PAGE.kinds[kind].seed}: ${PAGE.kinds[kind].sentence}`, command(row)];
 }
 
 document.querySelectorAll("td[data-kind]").forEach((cell) => {

@@ -30,6 +30,7 @@ _SIDE_TABLES = {
     "named_failures": ("named_failures", "failures"),
     "exposure": ("exposure", "systems"),
     "is_untested": ("untested", "is_untested"),
+    "further_details": ("further_details", "details"),
 }
 """Field -> (table, column). These tables are optional, so files of earlier releases have the same layout."""
 # The columns hold the other fields of `RunSummary`. Some have shorter names than their fields.

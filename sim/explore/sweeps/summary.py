@@ -50,9 +50,10 @@ class FailureGroup:
 
     @property
     def how(self) -> str:
-        """What tells this group from others of the same check."""
+        """The faults that the group needs and the message of `example_run`, in one line. A crash gives its place."""
         needs = "" if self.needs is None else f"needs {' + '.join(self.needs) or 'no fault'}"
-        return "; ".join(filter(None, (needs, self.kind.sentence)))
+        message = self.detail if self.example_run.outcome == "violation" else self.kind.sentence
+        return "; ".join(filter(None, (needs, " ".join(message.splitlines()))))
 
     @property
     def detail(self) -> str:
@@ -383,7 +384,7 @@ def sweep_html(sweep: Sweep) -> str:
     title = f"{sweep.spec.loaded.scenario.name}  {summary.runs:,} runs, {format_failure_count(summary)}{ended}"
     rows = [
         (
-            f"{STATUS_LABELS['fail']} {group.kind.check}{'' if group.needs is None else f': {group.how}'}",
+            f"{STATUS_LABELS['fail']} {group.kind.check}: {group.how}",
             group.count,
             _format_rate(group),
             group.example_run.seed,
