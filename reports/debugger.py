@@ -373,8 +373,6 @@ class Prompt(cmd.Cmd):
 
             try:
                 self._say(str(figures.save(figures.futures(found), figure)))
-            except ImportError:
-                raise DebugError("the figure needs matplotlib: pip install 'seedstorm[notebook]'") from None
             except OSError as error:
                 raise DebugError(f"{figure}: {error.strerror}") from None
 

@@ -4,7 +4,7 @@ Write a model: Actor, on, Timer, Message, Request, Event, Caller, Timeout, Refus
 Describe it:   Model, Parameters, System, Mutant, Landmark
 Check it:      Invariant, LivenessCheck, sees, Check, RunRecord, Emitted, Verdict
 Durations:     Duration, DurationRange, MS, SECOND, format_ns
-Run it:        load, run, Run, open_run, and the commands sweep, shrink, explain, mutants
+Run it:        load, run, Run, open_run, open_sweep, and the commands sweep, shrink, explain, mutants
 In a program:  operation, which lets a real Python program record an operation for the consistency checks
 
 Names are imported on first use, which keeps `import sim` fast. README.md in this folder lists the other public modules.
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sim.checks.invariant import Invariant, LivenessCheck
     from sim.checks.landmark import Landmark
     from sim.checks.verdict import Verdict
-    from sim.commands.notebook_api import explain, mutants, open_run, shrink, sweep
+    from sim.commands.notebook_api import explain, mutants, open_run, open_sweep, shrink, sweep
     from sim.execution.result import Run
     from sim.execution.running import run
     from sim.model import Model, Mutant, Parameters, System
@@ -40,7 +40,7 @@ _EXPORTS = {
     ".checks.invariant": ("Invariant", "LivenessCheck"),
     ".checks.landmark": ("Landmark",),
     ".checks.verdict": ("Verdict",),
-    ".commands.notebook_api": ("explain", "mutants", "open_run", "shrink", "sweep"),
+    ".commands.notebook_api": ("explain", "mutants", "open_run", "open_sweep", "shrink", "sweep"),
     ".model": ("Model", "Mutant", "Parameters", "System"),
     ".programs.promises.operations": ("operation",),
     ".execution.result": ("Run",),
@@ -92,6 +92,7 @@ __all__ = [
     "mutants",
     "on",
     "open_run",
+    "open_sweep",
     "operation",
     "run",
     "sees",

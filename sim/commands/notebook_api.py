@@ -1,4 +1,4 @@
-"""The Python versions of the `sweep`, `shrink`, `explain` and `mutants` commands, and `open_run`.
+"""The Python versions of the `sweep`, `shrink`, `explain` and `mutants` commands, and `open_run` and `open_sweep`.
 
 The package `sim` exports them. Each returns an immutable result that renders as HTML in a notebook. `sweep`, `shrink`
 and `mutants` report progress on standard error, and return a partial result after an interrupt.
@@ -20,10 +20,12 @@ from sim.explore.kill_matrix.measure import measure_kill_matrix
 from sim.explore.kill_matrix.scenarios import chosen_mutants, scenarios_for_mutant
 from sim.explore.shrink import shrink as shrink_seed
 from sim.explore.shrunk import ShrinkBudget, Shrunk
+from sim.explore.sweeps.results import RESULTS_FILE, ResultsError
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.sweep import Sweep
 from sim.explore.sweeps.sweep import sweep as run_sweep
 from sim.model import find_model
+from sim.scenario.errors import ScenarioErrors
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load, load_text
 from sim.scenario.overrides import vary_combinations
@@ -49,6 +51,22 @@ def open_run(folder: str | Path) -> Run:
     from reports.saved_runs import open_run as open_saved
 
     return open_saved(folder)
+
+
+def open_sweep(path: str | Path) -> Sweep:
+    """Open the latest sweep that `sim sweep` saved in a folder, such as ``runs/raft-partition``, or in its sweep.sqlite.
+
+    The model is not needed. Raises ValueError if there is no sweep, or a damaged one.
+    """
+    from reports.page.sweeps import EmptyResultsFile, load_sweep
+
+    file = Path(path) / RESULTS_FILE if Path(path).is_dir() else Path(path)
+    if not file.is_file():
+        raise ValueError(f"{file}: no such file; sim sweep saves its results as runs/NAME/{RESULTS_FILE}")
+    try:
+        return load_sweep(file)
+    except (EmptyResultsFile, ResultsError, ScenarioErrors) as error:
+        raise ValueError(str(error)) from None
 
 
 def sweep(

@@ -18,6 +18,7 @@ from sim.commands.usage import UsageError
 from sim.commands.workers import executor_of, report_worker_errors, worker_options
 from sim.explore.commands import reproduce_command
 from sim.explore.row import RunSummary
+from sim.explore.sweeps.results import RESULTS_FILE
 from sim.explore.sweeps.seeds import SEED_LIMIT, NoSeeds, cross_product, parse_seeds, parse_vary_option
 from sim.explore.sweeps.spec import SweepSpec
 from sim.explore.sweeps.summary import SweepSummary, summarise, sweep_exit_status
@@ -84,7 +85,7 @@ def execute(arguments: argparse.Namespace) -> int:
 
 
 def _run(arguments: argparse.Namespace, spec: SweepSpec) -> Sweep:
-    file = None if arguments.no_save else Path(arguments.save) / spec.loaded.scenario.name / "sweep.sqlite"
+    file = None if arguments.no_save else Path(arguments.save) / spec.loaded.scenario.name / RESULTS_FILE
     progress = ProgressLine(quiet=arguments.json or arguments.quiet)
     has_estimated = arguments.json or arguments.quiet
 

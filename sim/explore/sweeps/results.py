@@ -22,6 +22,7 @@ from sim.scenario.loader import LoadedScenario
 from sim.scenario.swarm import drawn_parameters, with_parameters
 
 SCHEMA_VERSION = 1
+RESULTS_FILE = "sweep.sqlite"
 
 _NOT_SAVED = ("input_order_hash", "origin_ns", "moments", "cannot_run")
 _SIDE_TABLES = {

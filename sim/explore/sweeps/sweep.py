@@ -5,6 +5,7 @@ the result does not depend on the number of workers.
 """
 
 import time
+import warnings
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -82,12 +83,21 @@ class Sweep:
         return summarise(self).failure_groups
 
     def run(self, seed: int, point: tuple[str, ...] | None = None) -> Run:
-        """Rerun a seed and return the full run. `point` defaults to the first point."""
+        """Rerun a seed and return the full run. `point` defaults to the first point.
+
+        If the code has changed since a sweep was saved, the run may differ from the sweep's. That gives a warning.
+        """
         spec = self.spec
         overrides = spec.points[0] if point is None else point
         if overrides not in spec.points or seed not in spec.seeds:
             raise LookupError(f"seed {seed} at {' '.join(overrides) or 'the only point'} is not part of this sweep")
-        return run(load_text(spec.loaded.text, spec.loaded.path, (*spec.loaded.overrides, *overrides)), seed)
+        result = run(load_text(spec.loaded.text, spec.loaded.path, (*spec.loaded.overrides, *overrides)), seed)
+        saved = next(
+            (row.fingerprint for row in self.rows if (row.seed, row.varied_overrides) == (seed, overrides)), ""
+        )
+        if self.file is not None and saved and saved != result.fingerprint:
+            warnings.warn(f"with the current code, seed {seed} gives another run than in {self.file}", stacklevel=2)
+        return result
 
     def _repr_html_(self) -> str:
         from sim.explore.sweeps.summary import sweep_html
