@@ -1,6 +1,7 @@
 """Creates the console that all commands print to, and prints the result of a single run."""
 
 import os
+import shlex
 import sys
 from collections.abc import Iterable, Sequence
 
@@ -234,8 +235,10 @@ def _conclusion(run: Run, saved_path: str) -> list[Text]:
     summary = f" {failed:<{_NAME_WIDTH + 2}} fingerprint {run.fingerprint[:16]}{expected}"
     lines = [Text.assemble((f"{mark:<5}", style), summary), Text(f"  Reproduce  {run.reproduce}")]
     if saved_path and (not run.as_expected or run.verdict != "pass"):
-        lines.append(Text(f"  Replay     sim replay {saved_path}"))
+        lines.append(Text(f"  Replay     sim replay {shlex.quote(saved_path)}"))
     if run.verdict == "fail":
         arguments = run.reproduce.removeprefix("sim run ")
         lines += [Text(f"  {verb.title():<10} sim {verb} {arguments}") for verb in ("explain", "debug", "shrink")]
+        if saved_path:
+            lines.append(Text(f"  Page       sim report {shlex.quote(saved_path)}"))
     return lines

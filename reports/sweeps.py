@@ -14,7 +14,7 @@ from rich.text import Text
 
 from reports.console import STATUS_LABELS, show_known_entries
 from reports.tables import show_table
-from sim.explore.commands import reproduce_command, shrink_command
+from sim.explore.commands import explain_command, reproduce_command, shrink_command
 from sim.explore.row import RunSummary
 from sim.explore.statistics import ConfidenceInterval, format_percent, rule_of_three
 from sim.explore.sweeps.coverage_estimate import CoverageEstimate
@@ -113,6 +113,7 @@ def _summary_lines(sweep: Sweep, summary: SweepSummary, verbose: bool) -> list[s
     lines += [f"note        {note}" for note in sweep.notes]
     if sweep.file is not None:
         lines.append(f"rows        {sweep.file}")
+        lines.append(f"notebook    sim.open_sweep({str(sweep.file)!r})")
     return lines
 
 
@@ -215,9 +216,11 @@ def _show_commands(
             out.print(f"    Seeds      {_format_seeds(failure.seeds, None if verbose else _SEEDS_MAX)}")
         out.print(f"    Reproduce  {reproduce_command(loaded, row.seed, row.varied_overrides)}")
         if row.outcome == "violation":
+            out.print(f"    Explain    {explain_command(loaded, row.seed, row.varied_overrides, failure.check_option)}")
             out.print(f"    Shrink     {shrink_command(loaded, row.seed, row.varied_overrides, failure.check_option)}")
         if row in saved:
             out.print(f"    Page       sim report {shlex.quote(str(saved[row]))}")
+            out.print(f"    Notebook   sim.open_run({str(saved[row])!r})")
 
 
 def _conclusion(sweep: Sweep, summary: SweepSummary) -> Text:

@@ -1,4 +1,4 @@
-"""Formats the shell commands that reproduce or shrink a run. `varied_overrides` come from a sweep's `--vary`."""
+"""Formats the shell commands that reproduce, explain or shrink a run. `varied_overrides` come from `--vary`."""
 
 import shlex
 
@@ -13,6 +13,10 @@ def reproduce_command(loaded: LoadedScenario, seed: int, varied_overrides: tuple
 def shrink_command(loaded: LoadedScenario, seed: int, varied_overrides: tuple[str, ...] = (), check: str = "") -> str:
     """Return `sim shrink FILE --seed N`. By default the command shrinks the first failure; `check` selects another."""
     return _command("shrink", loaded, varied_overrides, seed, *(("--check", check) if check else ()))
+
+
+def explain_command(loaded: LoadedScenario, seed: int, varied_overrides: tuple[str, ...] = (), check: str = "") -> str:
+    return _command("explain", loaded, varied_overrides, seed, *(("--check", check) if check else ()))
 
 
 def _command(verb: str, loaded: LoadedScenario, varied_overrides: tuple[str, ...], seed: int, *options: str) -> str:
