@@ -113,6 +113,7 @@ def _summary_lines(sweep: Sweep, summary: SweepSummary, verbose: bool) -> list[s
     lines += [f"note        {note}" for note in sweep.notes]
     if sweep.file is not None:
         lines.append(f"rows        {sweep.file}")
+        lines.append(f"page        sim report {shlex.quote(str(sweep.file))}")
         lines.append(f"notebook    sim.open_sweep({str(sweep.file)!r})")
     return lines
 

@@ -53,7 +53,7 @@ def _select_records(recording: Recording) -> list[TraceRecord]:
     that occurred among the selected messages.
     """
     verdict = main_verdict(recording)
-    causal = {record.number for record in causal_records(recording, verdict)}
+    causal = {record.number: record for record in causal_records(recording, verdict)}
     end = recording.run.virtual_ns if verdict is None or verdict.at_ns is None else verdict.at_ns
     messages = [record for record in recording.records if _is_message(record) and record.t_ns <= end]
     messages = messages or [record for record in recording.records if _is_message(record)]
@@ -70,6 +70,8 @@ def _select_records(recording: Recording) -> list[TraceRecord]:
         and (record.code == codes.FAULT or (record.code in (codes.NODE, codes.EMIT) and record.node in names))
         and (record.code != codes.EMIT or record.number in causal)
     ]
+    cited = [record for record in causal.values() if record.internal_ops and record.code == codes.WAKE]
+    others += [record for record in cited if record.node in names]
     return sorted([*ranked, *others], key=lambda record: record.number)
 
 

@@ -251,7 +251,7 @@ def _checks_summary(run: Run) -> str:
 def _grouped_checks(recording: Recording) -> tuple[list[CheckLine], list[CheckGroup]]:
     """Return the checks to show at once, and the rest by layer.
 
-    A layered system has hundreds of checks. Only those that failed, are undecided or are named by the scenario stay open.
+    A layered system has hundreds of checks. A check stays open if it failed, is undecided or is in the scenario.
     """
     run = recording.run
     layers = () if recording.layer_view is None else recording.layer_view.layering.layers

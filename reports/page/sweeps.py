@@ -11,7 +11,7 @@ from reports.page.document import LabelledValue, render_page
 from reports.page.run import ShellCommand
 from reports.page.text import escape_and_truncate
 from sim.execution import run_files
-from sim.explore.commands import reproduce_command, shrink_command
+from sim.explore.commands import explain_command, reproduce_command, shrink_command
 from sim.explore.row import RunSummary
 from sim.explore.statistics import (
     DetectionTime,
@@ -220,12 +220,9 @@ def _failure_row(sweep: Sweep, failure: FailureGroup) -> FailureRow:
         ShellCommand("Reproduce", escape_and_truncate(reproduce_command(loaded, row.seed, row.varied_overrides), 2000))
     ]
     if row.outcome == "violation":
-        commands.append(
-            ShellCommand(
-                "Shrink",
-                escape_and_truncate(shrink_command(loaded, row.seed, row.varied_overrides, failure.check_option), 2000),
-            )
-        )
+        for label, command in (("Explain", explain_command), ("Shrink", shrink_command)):
+            text = command(loaded, row.seed, row.varied_overrides, failure.check_option)
+            commands.append(ShellCommand(label, escape_and_truncate(text, 2000)))
     high = 1.0 if failure.interval.high is None else failure.interval.high
     return FailureRow(
         check=escape_and_truncate(failure.kind.check, 80),

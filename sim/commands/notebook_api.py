@@ -54,7 +54,7 @@ def open_run(folder: str | Path) -> Run:
 
 
 def open_sweep(path: str | Path) -> Sweep:
-    """Open the latest sweep that `sim sweep` saved in a folder, such as ``runs/raft-partition``, or in its sweep.sqlite.
+    """Open the latest saved sweep of a scenario, given its folder, such as ``runs/raft-partition``, or its file.
 
     The model is not needed. Raises ValueError if there is no sweep, or a damaged one.
     """

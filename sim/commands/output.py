@@ -96,7 +96,7 @@ class CheckVerdict(TypedDict):
     """The assertion, test or error message that failed, if `variant` does not name it."""
     known: NotRequired[str]
     """The reason with which the scenario lists this failure under `known`, or else empty."""
-    internal_ops: NotRequired[list[dict[str, object]]]
+    internal_ops: NotRequired[list[dict[str, str | int | None]]]
     """The operations between servers that show the violation."""
     layers: NotRequired[list[str]]
     """The layers in which the check failed or is undecided, lowest first."""

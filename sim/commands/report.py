@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from sim.commands import common
 from sim.commands.recorded import is_scenario, load_recording, say_what_is_missing
 from sim.commands.usage import UsageError
+from sim.explore.sweeps.results import RESULTS_FILE, ResultsError
 from sim.output import status
 from sim.scenario.errors import ScenarioErrors
 
@@ -21,7 +22,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "run",
         metavar="RUN",
-        help="a saved run, such as runs/raft-partition/7; a scenario, which is run; the sweep.sqlite of a sweep; "
+        help="a saved run, such as runs/raft-partition/7; a scenario, which is run; a sweep's folder or file; "
         "or the output of sim mutants [--generate] --json",
     )
     parser.add_argument("-o", "--output", metavar="FILE", help="the page (default: RUN/page.html, or ./NAME.html)")
@@ -48,6 +49,8 @@ def _default_output(path: Path) -> Path:
 def _page_of(arguments: argparse.Namespace) -> str:
     """Detect the type of the input from its first bytes, and render the matching page."""
     path = Path(arguments.run)
+    if _first_bytes(path / RESULTS_FILE):
+        return _sweep_page(path / RESULTS_FILE)
     header = _first_bytes(path)
     if header.startswith(b"SQLite format 3"):
         return _sweep_page(path)
@@ -99,7 +102,6 @@ def _first_bytes(path: Path) -> bytes:
 
 def _sweep_page(path: Path) -> str:
     from reports.page.sweeps import EmptyResultsFile, load_sweep, sweep_page
-    from sim.explore.sweeps.results import ResultsError
 
     try:
         return sweep_page(load_sweep(path))

@@ -31,6 +31,7 @@ function readMarks(table) {
 const MESSAGES = readMessages(PAGE.messages);
 const MARKS = readMarks(PAGE.marks);
 const OPS = PAGE.operations;
+const clientOpRows = [...OPS.number.keys()].filter((row) => OPS.number[row] >= 0);  // the others are between servers
 
 // An entry is [MESSAGE or MARK, row].
 const entryByRecord = new Map();

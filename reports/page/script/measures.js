@@ -2,7 +2,7 @@
 function addMeasures() {
   const figure = view("Measures", PAGE.faults.some((fault) => !fault.skipped) ? "shaded where a fault was active" : "", "measures", "Operations per second, latency quantiles and messages over time");
   const charts = [];
-  if (OPS.number.length) charts.push(throughputChart, latencyChart, openOperationsChart);
+  if (clientOpRows.length) charts.push(throughputChart, latencyChart, openOperationsChart);
   if (MESSAGES.size) charts.push(trafficChart, inFlightChart);
   if (!charts.length) { figure.section.remove(); return; }
   const CHART_HEIGHT = 46, GAP = 18;
@@ -35,7 +35,7 @@ function addMeasures() {
   }
   function throughputChart(plot, top) {
     const b = buckets(), ok = new Array(b.size).fill(0), bad = new Array(b.size).fill(0);
-    for (let i = 0; i < OPS.number.length; i++) {
+    for (const i of clientOpRows) {
       const at = OPS.took[i] < 0 ? OPS.at[i] : OPS.at[i] + OPS.took[i], bucket = b.of(at);
       if (bucket >= 0 && bucket < b.size) (OPS.outcome[i] === OK ? ok : bad)[bucket] += 1;
     }
@@ -47,7 +47,7 @@ function addMeasures() {
   }
   function latencyChart(plot, top) {
     const b = buckets(), took = Array.from({ length: b.size }, () => []);
-    for (let i = 0; i < OPS.number.length; i++) {
+    for (const i of clientOpRows) {
       const bucket = b.of(OPS.at[i] + OPS.took[i]);
       if (OPS.took[i] >= 0 && bucket >= 0 && bucket < b.size) took[bucket].push(OPS.took[i]);
     }
@@ -74,7 +74,7 @@ function addMeasures() {
   function formatLatency(value) { return value === null || value === undefined ? "none ended" : formatTime(value); }
   function openOperationsChart(plot, top) {
     const b = buckets(), counts = new Array(b.size).fill(0);
-    for (let i = 0; i < OPS.number.length; i++) {
+    for (const i of clientOpRows) {
       if (OPS.took[i] < 0) continue;
       const from = Math.max(0, b.of(OPS.at[i])), to = Math.min(b.size - 1, b.of(OPS.at[i] + OPS.took[i]));
       for (let k = from; k <= to; k++) counts[k] += Math.min(1, (Math.min(OPS.at[i] + OPS.took[i], axis.since + (k + 1) * b.width) - Math.max(OPS.at[i], axis.since + k * b.width)) / b.width);

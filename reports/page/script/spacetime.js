@@ -48,6 +48,7 @@ function layerHeights(nodes) {
     if (nodeLayer !== layer) { top += layer === null ? 16 : folded.has(nodeLayer) ? 28 : 26; headers.set(nodeLayer, top); layer = nodeLayer; top += folded.has(nodeLayer) ? 0 : -4; }
     if (!folded.has(nodeLayer)) top += 20;
     y.set(node, top);
+    if (!folded.has(nodeLayer) && PAGE.lanes[node].byzantine) top += 10;  // its label has a second line
   }
   return { y, height: top + 10, headers };
 }
@@ -127,7 +128,7 @@ function drawLane(plot, node, y, boxes) {
   }
   plot.add("back", "path", { d: `M${from.toFixed(1)} ${y}H${axis.width}`, stroke: "var(--lane)", "stroke-width": lane.client ? 1 : 1.6 });
   nodeLabel(plot, y + 4, node, { class: lane.client ? "soft" : "strong", color: lane.byzantine ? "fail" : undefined });
-  if (lane.byzantine) plot.text(...(LAYERS.length ? [axis.left + 44, y - 4] : [axis.left - 8, y + 17]), "corrupt", { color: "fail", anchor: "end" });
+  if (lane.byzantine) plot.text(axis.left - 8, y + 17, "corrupt", { color: "fail", anchor: "end" });
   else if (lane.zone && !lane.part && axis.left > 90) plot.text(0, y + 4, truncateToWidth(lane.zone, 40), { class: "faint" });
 }
 
