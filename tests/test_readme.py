@@ -1,10 +1,16 @@
 """What the README and the pages of checks and models show is what the commands print, and links lead somewhere."""
 
 import re
+import subprocess
+import sys
+import tomllib
+from importlib import metadata
 from pathlib import Path
 
 import pytest
 import yaml
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 
 from sim.cli import main
 from sim.scenario.loader import load, load_text
@@ -65,3 +71,34 @@ def test_links_lead_somewhere(page: Path) -> None:
 def test_the_picture_of_layers_and_the_table_of_models_are_what_the_code_says() -> None:
     page = PAGE.read_text()
     assert renewed(page) == page, "python -m tests.readme writes them again"
+
+
+def installed_by(requirement: str) -> set[str]:
+    """Return the distributions that pip installs for a requirement on this project."""
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    own = {"": project["dependencies"], **project["optional-dependencies"]}
+    seen, pending = set(), [Requirement(requirement)]
+    while pending:
+        wanted = pending.pop()
+        for name, extra in {(canonicalize_name(wanted.name), extra) for extra in ("", *wanted.extras)} - seen:
+            seen.add((name, extra))
+            found = (line for distribution in metadata.distributions(name=name) for line in distribution.requires or ())
+            needs = map(Requirement, own[extra] if name == "seedstorm" else found)
+            pending += [need for need in needs if need.marker is None or need.marker.evaluate({"extra": extra})]
+    return {name for name, _ in seen}
+
+
+def test_the_install_line_is_enough_for_the_python_examples(tmp_path: Path) -> None:
+    installed = installed_by(re.search(r"pip install '(seedstorm\S*) @", README)[1])
+    absent = [
+        module
+        for module, distributions in metadata.packages_distributions().items()
+        if installed.isdisjoint(map(canonicalize_name, distributions))
+        and module not in sys.stdlib_module_names
+        and not (ROOT / module).is_dir()
+    ]
+    assert "selenium" in absent
+    assert blocks("python")
+    (tmp_path / "first.yaml").write_text(blocks("yaml")[0])
+    hide = f"import sys; sys.path.insert(0, {str(ROOT)!r}); sys.modules.update(dict.fromkeys({absent}))"
+    subprocess.run([sys.executable, "-c", "\n".join([hide, *blocks("python")])], cwd=tmp_path, check=True)

@@ -72,7 +72,7 @@ RANKS = {
 """Room -> floor. A module may import from its own room and from lower floors."""
 
 
-VERBS = ("explain", "mutants", "open_run", "shrink", "sweep")
+VERBS = ("explain", "mutants", "open_run", "open_sweep", "shrink", "sweep")
 """What a notebook does beside run and load, by the names of the command; no author of a model has to know them."""
 
 PROGRAMS = ("operation",)

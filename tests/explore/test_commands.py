@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -41,7 +42,7 @@ def test_a_sweep_with_failures_names_the_kind_the_share_and_the_smallest_seed(ca
     assert main(["sweep", low, "--seeds", "40", "--executor", "serial", "--plain"]) == 1
     out = capsys.readouterr().out
     assert "low" in out
-    assert "NODE drew N" in out
+    assert re.search(r"% +7  n\d+ drew \d+", out)
     assert f"Shrink     sim shrink {low} --seed " in out
     assert main(["sweep", low, "--seeds", "40", "--executor", "serial", "--resume", "--json"]) == 1
     found = json.loads(capsys.readouterr().out)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from selenium.webdriver import ActionChains
 
 from reports.page import page_of
 from reports.page.needed_faults import NeededFaults
@@ -28,6 +29,8 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> Path:
         "accused": accused(_of_quietest_key()[0]),
         "crowded": recorded("raft/mutants/no-refusal.yaml"),
         "hostile": hostile(),
+        "store": recorded("stack/mutants/restarted-router.yaml", "systems.stack.mutant=stale-read"),
+        "organisations": recorded("stack/organisations.yaml", "duration=1s", "settle=0s"),
         "layers": recorded("stack/mutants/lost-reply.yaml", "systems.stack.mutant=key-per-attempt", "duration=3s"),
     }
     for name, recording in made.items():
@@ -55,7 +58,7 @@ def browser() -> Iterator[Browser]:
 MESSAGES = ".plot[data-view=spacetime] [data-mark=message]"
 
 
-@pytest.mark.parametrize("name", ["vote", "stale", "pass", "large", "hostile", "layers"])
+@pytest.mark.parametrize("name", ["vote", "stale", "pass", "large", "hostile", "layers", "store", "organisations"])
 def test_a_page_opens_without_a_complaint_or_a_request(name: str, pages: Path, browser: Browser) -> None:
     browser.open(pages / f"{name}.html")
     for key in "+-0vfFnpce":
@@ -333,6 +336,38 @@ def test_layers_are_bands_and_a_folded_one_is_a_single_lane(pages: Path, browser
     assert browser.number(high) < before - 100
     assert browser.text("document.querySelectorAll('button.fold')[2].getAttribute('aria-pressed')") == "false"
     assert browser.complaints() == []
+
+
+def texts(browser: Browser, view: str, mark: str) -> list[str]:
+    return browser.js(f"return [...document.querySelectorAll('[data-view={view}] {mark}')].map((e) => e.textContent)")
+
+
+def test_a_stale_read_of_the_store_opens_only_its_layers_and_labels_both_calls(pages: Path, browser: Browser) -> None:
+    browser.open(pages / "store.html")
+    headers = texts(browser, "spacetime", "[data-mark=layer-label]")
+    assert [name for name in headers if name.startswith("▾")] == ["▾ serving", "▾ veristore"]
+    assert texts(browser, "spacetime", "[data-mark=role]") == ["engine", "router", *["server"] * 3, "caretaker"]
+    calls = ["cas(nil, 'epoch 1 batch 0')#5", "get#22 of nil"]
+    assert texts(browser, "history", "[data-mark=involved-label]") == calls
+    assert set(calls) <= set(texts(browser, "spacetime", "text"))
+    bands = texts(browser, "layers", "text")
+    statuses = [bands[bands.index(layer) + 1] for layer in ("veristore", "serving", "agentflow")]
+    assert statuses == ["violated", "also violated", "kept all"]
+
+
+def test_a_layered_run_without_a_violation_starts_folded_and_a_click_opens_a_layer(
+    pages: Path, browser: Browser
+) -> None:
+    browser.open(pages / "organisations.html")
+    assert browser.number("document.documentElement.scrollHeight") < 3500
+    assert browser.count(".check-group tr") > 300
+    assert browser.count("[data-mark=role]") == 0
+    label = browser.driver.find_element("xpath", "//*[@data-view='states']//*[text()='▸ org-1']")
+    browser.driver.execute_script("arguments[0].scrollIntoView({block: 'center'})", label)
+    ActionChains(browser.driver).click(label).perform()
+    browser.settle()
+    for view in ("states", "spacetime"):
+        assert texts(browser, view, "[data-mark=role]") == ["server"] * 3
 
 
 def test_on_a_narrow_screen_the_causal_trace_stands_above_the_pictures(pages: Path, browser: Browser) -> None:
