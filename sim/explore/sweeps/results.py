@@ -22,6 +22,7 @@ from sim.scenario.loader import LoadedScenario
 from sim.scenario.swarm import drawn_parameters, with_parameters
 
 SCHEMA_VERSION = 1
+RESULTS_FILE = "sweep.sqlite"
 
 _NOT_SAVED = ("input_order_hash", "origin_ns", "moments", "cannot_run")
 _SIDE_TABLES = {
@@ -30,6 +31,7 @@ _SIDE_TABLES = {
     "named_failures": ("named_failures", "failures"),
     "exposure": ("exposure", "systems"),
     "is_untested": ("untested", "is_untested"),
+    "further_details": ("further_details", "details"),
 }
 """Field -> (table, column). These tables are optional, so files of earlier releases have the same layout."""
 # The columns hold the other fields of `RunSummary`. Some have shorter names than their fields.
