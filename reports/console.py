@@ -84,11 +84,12 @@ def show_run(out: Console, run: Run, *, saved_path: str = "", verbose: bool = Fa
         *_exposure_lines(run),
         *_latency_lines(run, verbose),
         *_check_lines(run, verbose),
-        *(Text(f"  note  {note}") for note in run.notes),
+        *(Text(f"  note  {note}") for note in run.notes if note not in run.broken_assumptions),
     ]
     if verbose:
         lines += [Text(f"  {format_ns(t_ns)}  {node} printed  {line}") for t_ns, node, line in run.printed]
-    ending = _conclusion(run, saved_path)
+    # A broken assumption changes the meaning of a failure, so its note is never cut off.
+    ending = [*(Text(f"  note  {note}", "yellow") for note in run.broken_assumptions), *_conclusion(run, saved_path)]
     available = LINES_MAX - _HEAD_LINES - len(ending)
     for line in lines if verbose or len(lines) <= available else lines[: available - 1]:
         out.print(line)
@@ -173,12 +174,15 @@ def _check_lines(run: Run, verbose: bool) -> Iterable[Text]:
     idle = [] if verbose else [verdict for verdict in run.checks if verdict.idle]
     shown = [verdict for verdict in run.checks if verdict not in passed and verdict not in idle]
     shown, idle = ([one for one in group if one.variant != NO_CLIENTS] for group in (shown, idle))
+    if any(verdict.layers for verdict in run.failed):  # failures in the layers above them are mostly consequences
+        shown.sort(key=lambda verdict: (verdict.status != "fail", not verdict.layers))
     for verdict in shown:
         yield check_line(verdict)
         further = [f"and {one.detail}" for one in verdict.further]
         if not verbose and len(further) > _FURTHER_MAX:
             further[_FURTHER_MAX:] = [f"and {len(further) - _FURTHER_MAX} more with -v"]
-        for line in (*verdict.because, *further):
+        is_summary = verdict.layers and verdict.kind == "invariant" and not verbose  # it has a line for each layer
+        for line in (*(() if is_summary else verdict.because), *further):
             yield Text(f"          {line}")
     if passed:
         yield _line("pass", f"{len(passed)} invariant{'s' if len(passed) > 1 else ''}", _names(passed))

@@ -95,6 +95,7 @@ class _RunFile(msgspec.Struct):
     model_checks: tuple[str, ...] = ()
     settle_start_ns: int | None = None
     inconclusive: tuple[str, ...] | None = None
+    broken_assumptions: tuple[str, ...] = ()
     origin_ns: int = 0
     verify_start_ns: int | None = None
     exposure: tuple[Exposure, ...] = ()
@@ -141,6 +142,7 @@ def open_run(path: str | Path) -> SavedRun:
         printed=() if file is None else tuple(file.printed),
         settle_start_ns=planned if saved.settle_start_ns is None else saved.settle_start_ns,
         inconclusive=noted if saved.inconclusive is None else saved.inconclusive,
+        broken_assumptions=saved.broken_assumptions,
         origin_ns=saved.origin_ns,
         verify_start_ns=saved.verify_start_ns,
         exposure=saved.exposure,

@@ -56,10 +56,11 @@ def test_the_four_questions_match_the_tested_page_of_failures() -> None:
         assert f"`sim run {file} --seed {seed}` | `{check}` | `--set systems.stack.mutant={mutant}`" in failures
 
 
-def test_the_scenario_of_the_readme_is_valid() -> None:
+def test_the_scenario_of_the_readme_is_the_one_that_the_tests_run() -> None:
     (text,) = blocks("yaml")
     assert load_text(text, "first.yaml").scenario.name == "first"
-    assert yaml.safe_load(text)["faults"]
+    shipped = yaml.safe_load((ROOT / "scenarios/stack/first.yaml").read_text())
+    assert yaml.safe_load(text) == {key: value for key, value in shipped.items() if key not in ("name", "about")}
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))

@@ -55,8 +55,9 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     for group in settings.groups(system.servers):
         yield from intact_majority(record, group)
     nodes = (*record.servers, *record.clients)
-    if any(record.disturbances.on(node).clock_error_ns(0, record.end_ns) > settings.uncertainty for node in nodes):
-        sentence = f"a fault put a clock off by more than the `uncertainty` of {format_ns(settings.uncertainty)}"
+    error_ns = max(record.disturbances.on(node).clock_error_ns(0, record.end_ns) for node in nodes)
+    if record.clock_error_ns_max + error_ns > settings.uncertainty:
+        sentence = f"a clock may have been off by more than the `uncertainty` of {format_ns(settings.uncertainty)}"
         yield BrokenAssumption("clock", f"{sentence}, on which the order of transactions relies")
 
 

@@ -1,3 +1,8 @@
+# yaml-language-server: $schema=../schema.json
+# The scenario of the README: a crash, a partition, reordering, duplicates and a lying anchor.
+# Expected: pass, whatever the seed.
+name: stack-first
+about: The whole stack stays linearizable and in agreement under five kinds of fault.
 version: 3
 duration: 10s                     # faults occur in this time
 settle: auto                      # then all heal, and the run goes on for as long as the checks need

@@ -46,6 +46,10 @@ class RunRecord:
     """The output of real programs on all nodes: (time, node, line)."""
     requests: Sequence[ReceivedRequest] = ()
     """The HTTP requests that all external systems have received."""
+    has_lossy_network: bool = False
+    """Whether the scenario's network loses messages even without faults."""
+    clock_error_ns_max: int = 0
+    """How far the scenario lets a server's clock be off by the end of the run, even without faults."""
 
     @cached_property
     def disturbances(self) -> Disturbances:

@@ -7,7 +7,7 @@ A history is stored in columns, validated once and never changed. An `Op` is one
 """
 
 from bisect import bisect_right
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Collection, Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -91,10 +91,13 @@ class History:
         _validate(self)
 
     @classmethod
-    def from_log(cls, rows: Iterable[OperationRow], changes: Sequence[int] = ()) -> "History":
+    def from_log(
+        cls, rows: Iterable[OperationRow], changes: Sequence[int] = (), byzantine: Collection[str] = ()
+    ) -> "History":
         """Build the history from a run's operation log. Pending operations get an unknown outcome.
 
         `changes` are the ascending times in ns at which a fault began or ended. They determine each `Op.epoch`.
+        The operations of a `byzantine` client may overlap, because it can run as twins.
         """
         history = cls.__new__(cls)
         history._init_empty()
@@ -112,7 +115,7 @@ class History:
                 Row(row.op, process[row.client], row.call, ret, outcome, row.call_ns, ret_ns, epoch, row.record),
                 row.client, row.f, row.key, row.arg, row.result,
             )  # fmt: skip
-            if outcome == UNKNOWN:
+            if outcome == UNKNOWN or row.client in byzantine:
                 process[row.client] += clients  # the client continues under an unused process id
         _validate(history)
         return history

@@ -184,6 +184,7 @@ def save(run: Run, loaded: LoadedScenario, folder: Path, recording: bytes | None
         "verify_start_ns": run.verify_start_ns,
         "exposure": run.exposure,
         "inconclusive": list(run.inconclusive),
+        "broken_assumptions": list(run.broken_assumptions),
         "files": {name: _digest(data) for name, data in data_files.items() if data is not None},
         **source_versions(loaded),
         **({"host_files": _hashes_of_host_files(run)} if run.host_files else {}),

@@ -52,7 +52,7 @@ from sim.world.kernel import OutOfEvents
 from sim.world.own_names import top_package
 from sim.world.printing import captured_output
 from sim.world.script import Step
-from sim.world.units import MS, format_ns
+from sim.world.units import MILLION, MS, format_ns
 
 if TYPE_CHECKING:
     from sim.programs.work import WorkWatch
@@ -388,7 +388,7 @@ class Running:
         self.at_end()
         if self._programs is not None:
             self._programs.note_readiness()
-        history = History.from_log(world.operations.rows, _fault_times(injector.fired))
+        history = History.from_log(world.operations.rows, _fault_times(injector.fired), world.byzantine)
         judged = self._judge(history)
         verdicts = (*(verdict for _, verdict in judged), *self._exception_verdicts, *self._refusals.verdicts())
         assumptions = self._assumption_notes(judged)
@@ -508,6 +508,7 @@ class Running:
     def _record(self, history: History, nodes: frozenset[str]) -> RunRecord:
         """Return the part of the run that the checks of these nodes may see."""
         servers, clients = self._roster.servers, self._roster.clients
+        network, clock = self.scenario.network, self.scenario.machines.clock
         own_history = history if nodes.issuperset(clients) else history.of_clients(nodes)
         return RunRecord(
             history=own_history,
@@ -524,6 +525,8 @@ class Running:
             kinds=self.world.kinds_emitted,
             printed=self.world.printed,
             requests=self.world.received,
+            has_lossy_network=bool(network.loss or network.corrupt or network.missing),
+            clock_error_ns_max=abs(clock.offset) + abs(clock.drift) * self.world.now // MILLION,
         )
 
     def _fault_spans(self) -> tuple[FaultSpan, ...]:

@@ -21,10 +21,12 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
             f"{join_names(restarted)} restarted, but the protocol assumes that correct parties never lose their state; "
             "set `parameters: {durable: true, reliable: true}`",
         )
-    elif not settings.reliable and (restarted or faults.between(honest, honest).causing("loss")):
+    missed_while_down = restarted and settings.durable  # the note above covers the other case
+    is_lossy = record.has_lossy_network or faults.between(honest, honest).causing("loss")
+    if not settings.reliable and (is_lossy or missed_while_down):
         yield BrokenAssumption(
             "lossy-links",
-            "a fault dropped messages, but the protocol assumes that every message between correct parties arrives; "
+            "messages were lost, but the protocol assumes that every message between correct parties arrives; "
             "set `parameters: {reliable: true}`",
             is_for_liveness=True,
         )

@@ -119,7 +119,8 @@ class ClientSession:
                 reply = await self._call_with_retries(OpenSession(), deadline)
             except Timeout:
                 raise Refused("no session was opened in time") from None
-            assert isinstance(reply, Done), "OpenSession never gets SessionExpired"
+            if not isinstance(reply, Done):  # a Byzantine node has attached the reply to another request
+                raise Refused("no session was opened")
             self._session, self._serial = reply.session, 0
         return self._session
 

@@ -35,10 +35,12 @@ class GroupsAgree(Check):
     @override
     def conclude(self, record: RunRecord) -> Verdict:
         replicas = self._replicas.conclude(record)
-        if self._ledger is None or replicas.status == "fail":
+        if replicas.status == "fail":
+            return replace(replicas, layers=(replicas.variant,))  # the variant is the group's name
+        if self._ledger is None:
             return replicas
         ledger = self._ledger.conclude(record)
         ledger = replace(ledger, check=self.name, detail=f"ledger: {ledger.detail}")
         if ledger.status != "pass":
-            return ledger
+            return replace(ledger, layers=("agreement",))
         return replace(replicas, detail=f"{ledger.detail}; {replicas.detail}")

@@ -5,7 +5,7 @@ from zlib import crc32
 
 from models.veristore.clients.bodies import md5_of
 from models.veristore.clients.connection import StoreConnection
-from models.veristore.clients.shards import raise_if_denied
+from models.veristore.clients.shards import expect_reply
 from models.veristore.events import Extent, ReadBegan, ReadEnded, ReadFailed
 from models.veristore.protocol.machine import queries
 from models.veristore.protocol.machine.replies import Absent, Chunk, Denied, Found
@@ -22,9 +22,8 @@ class ObjectReader:
 
     async def head(self, port: StoreConnection, bucket: str, key: str, deadline: int) -> Found | None:
         """Return the object's metadata, or None if it does not exist."""
-        reply = raise_if_denied(await port.query(queries.Head(bucket, key), deadline))
-        assert isinstance(reply, Found | Absent), f"unexpected reply {reply}"
-        return reply if isinstance(reply, Found) else None
+        reply = await port.query(queries.Head(bucket, key), deadline)
+        return None if isinstance(reply, Absent) else expect_reply(reply, Found)
 
     async def read(
         self, port: StoreConnection, bucket: str, key: str, deadline: int
@@ -61,10 +60,10 @@ class ObjectReader:
                 if isinstance(reply, Denied):
                     self._actor.emit(ReadFailed(read_id, *name, head.meta.version, reply.code, head.until))
                     return None
-                assert isinstance(reply, Chunk), f"unexpected reply {reply}"
-                if crc32(reply.data) != reply.crc:
+                chunk = expect_reply(reply, Chunk)
+                if crc32(chunk.data) != chunk.crc:
                     raise Refused("a chunk was damaged on its way")
-                piece += reply.data
+                piece += chunk.data
             pieces.append(piece)
         return pieces
 

@@ -51,6 +51,9 @@ class LayerVerdicts:
         """Return each layer's earliest violation, lowest layer first."""
         return [first for layer in LAYER_ORDER if (first := self._first_violation(layer)) is not None]
 
+    def undecided_layers(self) -> list[str]:
+        return [layer for layer in LAYER_ORDER if any(verdict.undecided for verdict in self._verdicts.get(layer, ()))]
+
     def passing_below(self, layer: str) -> list[str]:
         below = LAYER_ORDER[: LAYER_ORDER.index(layer)]
         return [name for name in below if name in self._verdicts and self._first_violation(name) is None]
@@ -62,7 +65,12 @@ class LayerVerdicts:
             first = self._first_violation(layer)
             if layer not in self._verdicts:
                 continue
-            if first is None:
+            undecided = sum(verdict.undecided for verdict in self._verdicts[layer])
+            if first is None and undecided:
+                lines.append(
+                    f"{layer} broke none of its {len(self._verdicts[layer])} guarantees, with {undecided} undecided"
+                )
+            elif first is None:
                 lines.append(f"{layer} kept its {len(self._verdicts[layer])} guarantees")
             else:
                 at = "" if first.at_ns is None else f" at {format_ns(first.at_ns)}"

@@ -151,7 +151,8 @@ class Anchor(bft.Party):
                 reply = await self.call(server, messages.Endorse(batch_number), timeout=BATCH_INTERVAL)
             except (Refused, Timeout):
                 continue
-            shares.setdefault(reply.root, []).append(reply.share)
+            if isinstance(reply, messages.Endorsed):  # a Byzantine server may send any reply
+                shares.setdefault(reply.root, []).append(reply.share)
         for root, signatures in shares.items():
             if len(signatures) >= self._org.quorum:
                 documents = self._documents_by_batch[batch_number - 1]

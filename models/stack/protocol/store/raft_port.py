@@ -41,6 +41,8 @@ class RaftPort:
         except Refused:
             actor.emit(StoreReplied(call, None), at_once=True)
             raise
+        if not reply:  # a Byzantine caller has altered its serial number, and got the initial reply of its session
+            raise Timeout("the store")
         decoded = veristore.decode_reply(reply)
         actor.emit(StoreReplied(call, reply), at_once=True)
         return decoded

@@ -19,12 +19,12 @@ from models import agentflow, smartsearch
 from models.agentflow import Attempt, Flow, Policy, Program, StepFailure
 from models.patterns import RetryPolicy
 from models.stack.events import DocumentAnchored, TextFetched
-from models.stack.protocol.organisations.messages import AnchorDocument
+from models.stack.protocol.organisations.messages import AnchorDocument, Anchored
 from models.stack.protocol.ports.fifo_cache import FifoCache
 from models.stack.protocol.ports.interfaces import CallContext, CallScope
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows.embedding_jobs import EmbeddingJobs
-from sim import MS, SECOND, Message, Refused, Request
+from sim import MS, SECOND, Message, Refused, Request, Timeout
 
 R = TypeVar("R", bound=Message)
 
@@ -240,6 +240,8 @@ class DocumentWorkflow:
         organisations = self._wiring.deployment.organisations
         organisation = organisations[args.doc % len(organisations)]
         anchored = await attempt.call_service(organisation.anchor, AnchorDocument(args.doc), ANCHOR_TIMEOUT)
+        if not isinstance(anchored, Anchored):  # a Byzantine anchor may send any reply
+            raise Timeout(organisation.anchor)
         attempt.worker.emit(DocumentAnchored(organisation.name, anchored.batch, args.doc))
         return str(anchored.batch).encode()
 

@@ -1,0 +1,75 @@
+"""Every model works with its defaults, and on generated scenarios such as a new user writes."""
+
+import pytest
+from hypothesis import HealthCheck, Phase, given, settings
+
+import sim
+from sim.cli import main
+from sim.model import find_model, model_names
+from sim.scenario.loader import load_text
+from tests.models.newcomers import PARAMETERS, WRONG, outcome_of, scenarios
+
+
+def test_the_generator_covers_every_simulated_model():
+    assert set(PARAMETERS) == {name for name in model_names() if find_model(name).runs in (None, "actors")}
+
+
+@pytest.mark.parametrize("model", PARAMETERS)
+def test_a_generated_scenario_is_refused_clearly_or_gets_the_right_verdict(model):
+    @settings(max_examples=3, phases=[Phase.generate], suppress_health_check=list(HealthCheck))
+    @given(scenarios([model]))
+    def check(text):
+        kind, detail = outcome_of(text)
+        assert kind not in WRONG, detail
+
+    check()
+
+
+def test_a_failure_within_the_assumptions_counts_as_a_false_alarm():
+    text = sim.load("scenarios/known_bugs/forgets-vote.yaml").text
+    assert outcome_of(text).kind == "false alarm"
+
+
+@pytest.mark.parametrize("model", PARAMETERS)
+def test_no_model_refuses_its_own_defaults(model):
+    text = f"version: 3\nduration: 2s\nsystems: {{main: {{model: {model}}}}}\nworkload: {{clients: 3, rate: 9/s}}\n"
+    assert sim.run(load_text(text)).failed == ()
+
+
+@pytest.mark.parametrize("model", PARAMETERS)
+def test_the_scenario_of_sim_new_passes_and_its_clients_succeed(model, tmp_path):
+    assert main(["new", "--model", model, "-o", str(tmp_path)]) == 0
+    run = sim.run(tmp_path / f"{model}.yaml")
+    assert run.verdict == "pass", run.failed or run.unknown_reason
+    assert run.fired
+    assert run.counts.ok > run.counts.fail + run.counts.unknown
+
+
+def test_sim_new_says_what_a_model_of_programs_still_needs(tmp_path, capsys):
+    assert main(["new", "mine", "--model", "maelstrom", "-o", str(tmp_path)]) == 0
+    assert "there is no executable './node.py'" in capsys.readouterr().out
+    assert (tmp_path / "mine.yaml").exists()
+
+
+def test_sim_new_refuses_a_misspelt_model_and_an_existing_file(tmp_path, capsys):
+    (tmp_path / "raft.yaml").write_text("mine")
+    assert main(["new", "--model", "rafd", "-o", str(tmp_path)]) == 2
+    assert "did you mean 'raft'?" in capsys.readouterr().err
+    assert main(["new", "--model", "raft", "-o", str(tmp_path)]) == 2
+    assert [path.read_text() for path in tmp_path.iterdir()] == ["mine"]
+
+
+FORMER_FALSE_ALARMS = {
+    "store-stays-down-in-recovery": """
+        systems: {main: {model: veristore}}
+        workload: {rate: 2/s}
+        faults: [{at: 0s, crash: {nodes: n3, restart: never}}]""",
+    "scan-of-unknown-product": """
+        systems: {main: {model: gandom}}
+        workload: {clients: 1, keys: 10, mix: {deliver: 1}, until: 4s}""",
+}
+
+
+@pytest.mark.parametrize("name", FORMER_FALSE_ALARMS)
+def test_a_former_false_alarm_passes(name):
+    assert outcome_of(f"        version: 3\n        settle: auto{FORMER_FALSE_ALARMS[name]}") == ("pass", "")
