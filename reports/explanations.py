@@ -43,6 +43,8 @@ def show_explanation(out: Console, explanation: Explanation) -> None:
         out.print("  output, requests and faults (`sim report` shows all)")
         for line in explanation.log:
             out.print(Text(f"  {escape_invisible(str(line))}"), no_wrap=True, overflow="ellipsis")
+    for note in explanation.broken_assumptions:
+        out.print(Text(f"  {note}", "yellow"))
     verdict = explanation.verdict
     out.print(Text.assemble(("FAIL", "bold red"), f"  {verdict.detail}"))
     for text in verdict.because if verdict.internal_ops or any(map(verdict.is_of, ("verify", "deadlock"))) else ():

@@ -27,6 +27,8 @@ def show_shrunk(out: Console, result: Shrunk, saved_files: SavedFiles | None) ->
         reason = "INTERRUPTED" if result.interrupted else "the budget ran out"
         out.print(Text(f"  {reason}: a larger --runs or --for may shrink it further", "yellow"))
     _show_needed(out, result)
+    for note in () if result.result is None else result.result.broken_assumptions:
+        out.print(Text(f"  note        {note}", "yellow"))
     out.print(Text.assemble(("FAIL", "bold red"), f"  {result.run_summary.detail}"))
     if saved_files is None:
         name = str(result.case.data["name"])  # `case` is the reduced scenario with its seed

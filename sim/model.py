@@ -272,9 +272,12 @@ class Model:
 
     A model sets this if it gets the role after its release, so that older seeds keep their faults.
     """
+    _origin: "Model | None" = field(default=None, repr=False, compare=False)
+    """The model itself. `dataclasses.replace` passes it on, which tells a copy what it has inherited."""
 
     def __post_init__(self) -> None:
         self._share_declaration()
+        self._drop_inherited_claims()
         if self.runs not in (None, *get_args(Software)):
             raise TypeError(f"runs of a model: expected one of {', '.join(get_args(Software))}, found {self.runs!r}")
         for attribute in ("verbs", "admin_verbs", "checks", "landmarks", "roles", "mutants", "aliases"):
@@ -289,6 +292,24 @@ class Model:
             object.__setattr__(self, "aliases", aliases_in(self.checks))
         for attribute in ("checks", "landmarks", "roles", "mutants") if self.aliases else ():
             object.__setattr__(self, attribute, AliasedDict(getattr(self, attribute), self.aliases))
+
+    def _drop_inherited_claims(self) -> None:
+        """A copy with another `build`, or unrelated parameters, is not the system that its origin describes."""
+        origin = self._origin
+        object.__setattr__(self, "_origin", self)
+        if origin is None:
+            return
+        if isinstance(self.roles, Mapping) and self.roles.get("leader") is not origin.roles.get("leader"):
+            object.__setattr__(self, "hides_leader_from_nemesis", False)
+        if self.build is origin.build and issubclass(self.parameters, origin.parameters):
+            return
+        neutral: dict[str, object] = {"defaults": None, "assumptions": Model.assumptions}
+        neutral |= {"optional_checks": {}, "extensions": {}, "example_parameters": {}}
+        if origin.defaults is not None:  # copies of other models, such as `program`, rely on inheriting this
+            neutral["verbs_of"] = None
+        for name, value in neutral.items():
+            if getattr(self, name) is getattr(origin, name):
+                object.__setattr__(self, name, value)
 
     def _share_declaration(self) -> None:
         """`runs` and `default_role` describe `build`, so they follow it into another model, and not a replacement."""

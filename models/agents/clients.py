@@ -24,7 +24,8 @@ class User(Actor):
     def on_start(self) -> None:
         self._goals = self.random.child("goals")
         serials = count(self.monotonic() + 1)  # 1 at the first start; a restarted user reuses no name
-        self.spawn(self.run_steps(self._script, lambda step: self._set_goal(step, f"{self.name}.{next(serials)}")))
+        client = self.name.rpartition("/")[2]  # without its system, because a slash in an id marks a subtask
+        self.spawn(self.run_steps(self._script, lambda step: self._set_goal(step, f"{client}.{next(serials)}")))
 
     async def _set_goal(self, step: Step, name: str) -> None:
         items = self._goals.between(1, self._settings.items)

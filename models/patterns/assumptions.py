@@ -43,11 +43,15 @@ def intact_disks(record: RunRecord, servers: Collection[str], tolerated: int = 0
         yield BrokenAssumption("lost-data", f"{join_names(damaged)} lost or damaged synced data, but {limit}")
 
 
-def intact_majority(record: RunRecord, group: Collection[str]) -> Iterator[BrokenAssumption]:
-    """A majority of a replica group keeps its synced data, and restarts."""
-    minority = (len(group) - 1) // 2
-    yield from intact_disks(record, group, tolerated=minority)
-    yield from surviving_servers(record, group, tolerated=minority)
+def truthful_disks(record: RunRecord, servers: Collection[str]) -> Iterator[BrokenAssumption]:
+    lying = record.disturbances.where(lambda fault: fault.impact.hides_loss)
+    if affected := [server for server in servers if lying.on(server)]:
+        sentence = f"on {join_names(affected)}, the disk reported lost writes as synced, but this model trusts a sync"
+        yield BrokenAssumption("lying-disk", sentence)
+
+
+def wiped_servers(record: RunRecord, servers: Collection[str]) -> list[str]:
+    return [server for server in servers if record.disturbances.damaging(server).causing("down")]
 
 
 def surviving_roles(system: System[Any], record: RunRecord) -> Iterator[BrokenAssumption]:

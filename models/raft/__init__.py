@@ -9,6 +9,7 @@ from models.raft.clients.session import ClientSession
 from models.raft.events import Committed, DiskReplaced
 from models.raft.invariants import CHECKS
 from models.raft.invariants.agreement import ReplicasAgree
+from models.raft.invariants.assumptions import group_assumptions
 from models.raft.invariants.landmarks import LANDMARKS
 from models.raft.model import MODEL, leaders
 from models.raft.mutants import MUTANTS
@@ -33,6 +34,7 @@ __all__ = [
     "ReplicasAgree",
     "Settings",
     "bootstrap",
+    "group_assumptions",
     "leaders",
 ]
 

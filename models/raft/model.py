@@ -1,24 +1,23 @@
 """Defines the model `raft`, which a scenario selects with `systems: {kv: {model: raft, nodes: 5}}`."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import cast
 
-from models.patterns.assumptions import honest_nodes, intact_majority, intact_messages
 from models.raft import events
 from models.raft.aliases import ALIASES
 from models.raft.clients.admin import ADMIN_VERBS, removable, validate_key
 from models.raft.clients.workload import RaftClient
 from models.raft.invariants import CHECKS
 from models.raft.invariants.agreement import ReplicasAgree
+from models.raft.invariants.assumptions import broken_assumptions
 from models.raft.invariants.landmarks import LANDMARKS
 from models.raft.mutants import MUTANTS
 from models.raft.protocol.election import CANDIDATE, FOLLOWER, LEADER
 from models.raft.protocol.membership import bootstrap
 from models.raft.protocol.node import Parts, RaftNode
 from models.raft.settings import Settings
-from sim import Actor, Defaults, Model, Parameters, RunRecord, System
-from sim.invariants import BrokenAssumption
+from sim import Actor, Defaults, Model, Parameters, System
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -59,19 +58,6 @@ def validate(parameters: Parameters, servers: int) -> Iterable[tuple[str, str]]:
 def defaults(settings: Settings, _: bool) -> Defaults:
     excluded_faults = ("clock-drift", "clock-freeze") if settings.reads == "lease" else ()
     return Defaults(nodes=(settings.voters or 3) + settings.learners, excluded_faults=excluded_faults)
-
-
-def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:
-    settings = system.parameters
-    yield from honest_nodes(record)
-    yield from intact_messages(record)
-    yield from intact_majority(record, system.servers[: settings.voters or system.size - settings.learners])
-    clock_faults = record.disturbances.on(system.servers).causing("clock")
-    if settings.reads == "lease" and any(
-        abs(fault.impact.drift_ppm) > settings.clock_drift_max for fault in clock_faults
-    ):
-        sentence = "a clock froze or drifted by more than `clock_drift_max`, on which `reads: lease` relies"
-        yield BrokenAssumption("clock", f"{sentence}; `reads: read-index` tolerates any clock")
 
 
 MODEL = Model(

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 
 from models import raft
-from models.patterns.assumptions import honest_nodes, intact_majority, intact_messages
+from models.patterns.assumptions import honest_nodes, intact_messages
 from models.shards import events
 from models.shards.clients import ADMIN_VERBS, VERBS, Client
 from models.shards.invariants import CHECKS, LANDMARKS
@@ -53,7 +53,7 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     yield from honest_nodes(record)
     yield from intact_messages(record)
     for group in settings.groups(system.servers):
-        yield from intact_majority(record, group)
+        yield from raft.group_assumptions(settings.raft, group, record)
     nodes = (*record.servers, *record.clients)
     error_ns = max(record.disturbances.on(node).clock_error_ns(0, record.end_ns) for node in nodes)
     if record.clock_error_ns_max + error_ns > settings.uncertainty:

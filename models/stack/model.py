@@ -109,6 +109,11 @@ def build_store(system: System[StoreSettings, StoreParts]) -> None:
         system.client(script.client, client)
 
 
+def _store_defaults(settings: StoreSettings, has_clients: bool) -> Defaults:
+    assert raft.MODEL.defaults is not None
+    return replace(raft.MODEL.defaults(settings, has_clients), parameters=veristore.QUICK_COLLECTION, rate="10/s")
+
+
 REPLICATED_STORE = Model(
     name="models.stack:REPLICATED_STORE",
     about="VeriStore replicated by Raft: keys, objects and multipart uploads on a group that repairs corrupt disks",
@@ -121,9 +126,7 @@ REPLICATED_STORE = Model(
     roles=raft.MODEL.roles,
     mutants=STORE_MUTANTS,
     validate=raft.MODEL.validate,
-    defaults=lambda settings, has_clients: replace(
-        veristore.defaults(settings, has_clients), nodes=(settings.voters or 3) + settings.learners
-    ),
+    defaults=_store_defaults,
     assumptions=raft.MODEL.assumptions,
     optional_checks=raft.MODEL.optional_checks,
     events=combined_events([raft.MODEL, veristore.MODEL]),

@@ -14,7 +14,7 @@ from models.veristore.clients.uploader import Uploader
 from models.veristore.events import ObjectCommitted, ObjectDeleted, ObjectStored, events_of
 from models.veristore.invariants.client_checks import KV_CHECKS, object_checks
 from models.veristore.invariants.landmarks import OBJECT_LANDMARKS
-from models.veristore.model import MODEL, defaults
+from models.veristore.model import MODEL, QUICK_COLLECTION
 from models.veristore.protocol.machine.clock import LogicalClock
 from models.veristore.protocol.machine.commands import (
     Command,
@@ -48,6 +48,7 @@ __all__ = [
     "KV_CHECKS",
     "MODEL",
     "OBJECT_LANDMARKS",
+    "QUICK_COLLECTION",
     "VERBS",
     "Caretaker",
     "Change",
@@ -82,7 +83,6 @@ __all__ = [
     "WriteChunk",
     "Written",
     "decode_reply",
-    "defaults",
     "encode_command",
     "encode_query",
     "events_of",

@@ -1,9 +1,15 @@
 """Registers VeriStore as a model for scenarios: `systems: {store: {model: veristore, nodes: 1}}`."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 
-from models.patterns.assumptions import crashes_only
+from models.patterns.assumptions import (
+    honest_nodes,
+    intact_disks,
+    intact_messages,
+    truthful_disks,
+    wiped_servers,
+)
 from models.veristore import events
 from models.veristore.aliases import ALIASES
 from models.veristore.clients.client import VERBS, StoreClient
@@ -15,7 +21,11 @@ from models.veristore.protocol.engine.recovery import FAULTY, READY
 from models.veristore.protocol.node import StoreNode
 from models.veristore.protocol.parts import Parts
 from models.veristore.settings import Settings
-from sim import Actor, Defaults, Model, System
+from sim import Actor, Defaults, Model, RunRecord, System
+from sim.invariants import BrokenAssumption
+
+QUICK_COLLECTION = {"upload_ttl": "10s", "grace": "2s", "collect_every": "1s"}
+"""Parameters with which uploads expire, and are collected, within a short run."""
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -43,8 +53,17 @@ def _in_state(state: str) -> Callable[[Mapping[str, Actor]], Iterable[str]]:
 
 
 def defaults(_: Settings, __: bool) -> Defaults:
-    """Uploads expire, and are collected, within a short run."""
-    return Defaults(parameters={"upload_ttl": "10s", "grace": "2s", "collect_every": "1s"}, rate="10/s")
+    """With synced marks, recovery tells all corruption from torn writes."""
+    return Defaults(parameters={**QUICK_COLLECTION, "marks": "synced"}, rate="10/s")
+
+
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:
+    """Corruption is within the fault model, because the store promises to detect it."""
+    yield from honest_nodes(record)
+    yield from intact_messages(record)
+    yield from truthful_disks(record, system.servers)
+    primaries = system.servers[:1] if system.parameters.standby else system.servers
+    yield from intact_disks(record, wiped_servers(record, primaries))
 
 
 MODEL = Model(
@@ -57,7 +76,7 @@ MODEL = Model(
     events=[events],
     aliases=ALIASES,
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=broken_assumptions,
     checks={**ENGINE_CHECKS, **KV_CHECKS, **OBJECT_CHECKS, **SINGLE_NODE_CHECKS},
     landmarks={**ENGINE_LANDMARKS, **OBJECT_LANDMARKS},
     mutants=MUTANTS,

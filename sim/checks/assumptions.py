@@ -19,8 +19,16 @@ class BrokenAssumption:
     """What happened, what the model tolerates, and what the user can change."""
     is_for_liveness: bool = False
     """Whether only progress depends on the assumption. The model must then still be safe."""
+    shown_by: str = ""
+    """The check that fails whenever breaking the assumption has done harm, if there is one."""
+
+    @property
+    def may_explain_anything(self) -> bool:
+        return not (self.is_for_liveness or self.shown_by)
 
     def may_explain(self, verdicts: Iterable[Verdict]) -> bool:
         """Return whether it can be the reason for a failed or undecided verdict among these."""
+        if self.shown_by:
+            return any(verdict.status == "fail" and verdict.is_of(self.shown_by) for verdict in verdicts)
         doubtful = (verdict for verdict in verdicts if verdict.status == "fail" or verdict.undecided)
         return any(verdict.kind == "liveness" or not self.is_for_liveness for verdict in doubtful)

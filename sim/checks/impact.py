@@ -31,6 +31,8 @@ class Impact:
     """Whether the effect outlasts the healing, as when a node never restarts."""
     alters_messages: bool = False
     """Whether corrupted messages reach their receivers."""
+    hides_loss: bool = False
+    """Whether the disk reports writes as durable that are not, which no checksum can reveal."""
 
 
 _EFFECTS_BY_KIND: dict[str, tuple[Effect, ...]] = {

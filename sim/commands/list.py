@@ -157,6 +157,8 @@ def _checks() -> list[NameAndAbout]:
         model = find_model(name)
         system = _smallest_system(model)
         rows += [(check, f"{_describe_check(make, system)} (always, {name})") for check, make in model.checks.items()]
+        optional = model.optional_checks.items()
+        rows += [(check, f"{_describe_check(make, system)} (if listed, {name})") for check, make in optional]
         rows += [(f"sometimes: {landmark}", f"a landmark of {name}") for landmark in model.landmarks]
     return rows
 
@@ -220,7 +222,7 @@ def _mutants(only: str = "") -> list[NameAndAbout]:
     return [
         (f"{name} {mutant.name}", f"{mutant.about}; breaks {', '.join(mutant.breaks)}")
         for name, model in _models_named(only).items()
-        for mutant in model.mutants.values()
+        for mutant in model.extended(dict.fromkeys(model.extensions, True)).mutants.values()
     ]
 
 

@@ -190,7 +190,8 @@ def _targets(model: Model, arguments: argparse.Namespace) -> list[tuple[str, Mut
     name = arguments.model or model.name
     for requested in arguments.mutant:
         if requested not in model.mutants:  # `in` also accepts the former names of renamed mutants
-            raise UsageError(f"{name} has no mutant {requested!r}{did_you_mean(requested, tuple(model.mutants))}")
+            hint = model.extension_hint(requested) or did_you_mean(requested, tuple(model.mutants))
+            raise UsageError(f"{name} has no mutant {requested!r}{hint}")
     try:
         return [
             (name, mutant, scenario)

@@ -271,13 +271,15 @@ class Running:
         The system can then be in a state that its code and its checks hold impossible. An empty name means any system.
         """
         deployments = (item for item in self._deployments if not node or node in item.system.factories)
-        return any(not broken.is_for_liveness for item in deployments for broken in self._broken_assumptions(item))
+        return any(broken.may_explain_anything for item in deployments for broken in self._broken_assumptions(item))
 
     def _assumption_notes(self, judged: Sequence[tuple[frozenset[str], Verdict]]) -> list[tuple[str, str]]:
         notes = []
         for item in self._deployments:
             verdicts = [verdict for nodes, verdict in judged if not nodes.isdisjoint(item.system.factories)]
-            notes += assumption_notes(self._broken_assumptions(item), (*self._exception_verdicts, *verdicts))
+            verdicts += self._exception_verdicts
+            if any(verdict.status == "fail" or verdict.undecided for verdict in verdicts):
+                notes += assumption_notes(self._broken_assumptions(item), verdicts)
         return notes
 
     def _run(self, after_instant: Callable[[], None] | None) -> None:
@@ -494,7 +496,7 @@ class Running:
         try:
             return check.verdicts(record)
         except Exception as error:
-            if not self._may_be_unsafe(min(check.nodes)):
+            if not (check.from_model and self._may_be_unsafe(min(check.nodes))):
                 raise
             return [Verdict(check.name, "unknown", f"the check cannot follow this run: {describe_user_error(error)}")]
 

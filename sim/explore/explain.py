@@ -89,6 +89,8 @@ class Explanation:
     """The time of the run from which the scenario's times count, and so those in `attribution`."""
     stalls: tuple[str, ...] = ()
     """A sentence on each stall that the failure needs. They describe a run that has only these stalls."""
+    broken_assumptions: tuple[str, ...] = ()
+    """How the faults of the run exceeded what its models tolerate."""
 
     def describe_fault(self, entry: YamlMapping) -> str:
         """Describe a fault of `attribution` or `trials`, on the same clock as everything else."""
@@ -233,6 +235,7 @@ def explain(
         trials=trials if attribution is None else None,
         findings=findings,
         origin_ns=0 if result is None else result.origin_ns,
+        broken_assumptions=() if result is None else result.broken_assumptions,
         stalls=() if reruns.with_fewest_stalls is None else stories_of(reruns.with_fewest_stalls),
     )
 

@@ -118,7 +118,8 @@ class Disk(Fault):
 
     def _impact(self, context: FaultContext) -> Impact:
         if self.destroys_synced_data():
-            return Impact(("damage",), sectors=tuple(context.damaged_sectors) or None)
+            hides_loss = bool(self.lying_fsync or self.lost_write or self.misdirected_write)
+            return Impact(("damage",), sectors=tuple(context.damaged_sectors) or None, hides_loss=hides_loss)
         if self.failing_fsync:
             return Impact(("disk-error", "failed-sync"))
         return Impact(("disk-error",)) if self.may_crash_process() else Impact(("slow-disk",), delay_ns_max=self.stall)

@@ -80,12 +80,13 @@ def _validate_times(scenario: Scenario) -> Iterator[LocatedError]:
             f"{format_ns(scenario.settle)} is not shorter than the duration, {format_ns(scenario.duration)}",
         )
     settle_start = scenario.duration - scenario.settle
+    reason = " (duration - settle)" if scenario.settle else "; write a longer `duration`"
     for index, entry in enumerate(scenario.faults):
         at = entry.when.at
         if at is not None and at >= settle_start:
             yield (
                 ("faults", index, "at"),
-                f"{format_ns(at)} is not before {format_ns(settle_start)}, when everything heals (duration - settle)",
+                f"{format_ns(at)} is not before {format_ns(settle_start)}, when everything heals{reason}",
             )
     if scenario.nemesis is not None and scenario.nemesis.start >= settle_start:
         yield ("nemesis", "start"), f"not before {format_ns(settle_start)}, when everything heals"
@@ -432,6 +433,9 @@ def _validate_choices(scenario: Scenario, nemesis: Nemesis) -> Iterator[LocatedE
                     f"no parameter named {first!r}{did_you_mean(first, tuple(fields.model_fields))}",
                 )
                 continue
+            if name in find_model(entry.model).extensions:
+                advice = f"write `choose: {{systems.{system}.parameters.{name}: [...]}}`"
+                yield (*path, system, name), f"this parameter adds servers and checks; {advice}"
             for index, value in enumerate(values):
                 message = _parameter_error(fields, name, value)
                 if message:

@@ -110,6 +110,8 @@ def error_message(details: ErrorDetails, model: type[pydantic.BaseModel]) -> str
             if len(words) == 1 or words[0].isdigit()
             else did_you_mean(str(found), words)
         )
+    if kind == "model_type" and not details["loc"] and isinstance(found, str) and "nodes" in model.model_fields:
+        return f"expected a mapping, found {_describe_value(found)}; to select nodes, write {{nodes: {found[:40]}}}"
     if kind in _EXPECTED:
         return f"expected {_EXPECTED[kind]}, found {_describe_value(found)}"
     return _constraint_message(kind, context, found, details["msg"])

@@ -17,7 +17,7 @@ from sim.checks.registry import find_check, options_model, registered_checks, re
 from sim.faults import load_installed_faults
 from sim.faults.fault import FAULTS
 from sim.faults.link import Link, link_short_forms
-from sim.model import Model, UnknownModel, describe_user_error, find_model
+from sim.model import Model, UnknownModel, describe_user_error, find_model, model_names
 from sim.output.suggestions import did_you_mean
 from sim.scenario.aliases import OldNameReplacer
 from sim.scenario.cross_checks import cross_check, validate_system
@@ -302,7 +302,11 @@ class _Validator:
         known = [check for model in models for check in (*model.optional_checks, *model.checks)]
         if name not in known:
             hints = (model.extension_hint(name) for model in models)
-            hint = next(filter(None, hints), "") or did_you_mean(name, (*registered_checks(), *known))
+            hint = (
+                next(filter(None, hints), "")
+                or _owners_hint(name, known)
+                or did_you_mean(name, (*registered_checks(), *known))
+            )
             self._report((*path, name), f"no check named {name!r}{hint}")
 
     def _models(self) -> list[Model] | None:
@@ -330,6 +334,17 @@ class _Validator:
     def _report(self, path: KeyPath, message: str) -> None:
         line, column = self._document.position(path)
         self._problems.append(Problem(self._file, line, column, ".".join(map(str, path)), message))
+
+
+def _owners_hint(check: str, known: list[str]) -> str:
+    """Return a message suffix that names the other models which have a check, or an empty string."""
+    if any(name.endswith(f"/{check}") for name in known):  # it lacks only the prefix of its layer
+        return ""
+    owners = []
+    for name in model_names():
+        with suppress(UnknownModel):
+            owners += [name] if check in find_model(name).checks_with([check]) else []
+    return f" here; it is a check of {', '.join(owners)}" if owners else ""
 
 
 def _mark_jobs(systems: Data) -> None:

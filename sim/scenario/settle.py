@@ -31,7 +31,8 @@ def with_settle_phase(scenario: Scenario) -> Scenario:
     """Append a settle phase of whole seconds to a valid scenario that has none."""
     checks = (check for system in scenario.systems for check in _checks_of(scenario, system))
     wanted_ns = max((max(check.settle_needed_ns, check.settle_wanted_ns) for check in checks), default=0)
-    settle_ns = max(SETTLE_NS_MIN, -(-wanted_ns // SECOND) * SECOND)
+    # The run must end after a deadline, and not on it, or nothing is ever late.
+    settle_ns = max(SETTLE_NS_MIN, (wanted_ns // SECOND + 1) * SECOND)
     return scenario.model_copy(update={"duration": scenario.duration + settle_ns, "settle": settle_ns})
 
 

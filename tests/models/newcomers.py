@@ -4,7 +4,10 @@ Such a scenario must be refused with a clear message, or end with a verdict. It 
 the model's assumptions its faults have broken. `make bench-newcomers` runs these scenarios for as long as you ask.
 """
 
+import json
+import re
 import traceback
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from hypothesis import strategies as st
@@ -126,11 +129,15 @@ def _scenario(name, random):
     liars = ["n2"] if name == "bft" else ["role:org-1/anchor"] if "organisations" in parameters else []
     if faults := [_fault(random, _selectors(name, parameters), liars) for _ in range(random.randint(0, 3))]:
         data["faults"] = faults
+    if random.random() < 0.15:  # the names of nodes then have a slash
+        data["systems"]["kv"] = {"model": "raft"}
+        data.get("workload", {})["system"] = "main"
+        data = json.loads(re.sub(r'"(n\d)"', r'"main/\1"', json.dumps(data)))
     share = 0.5 if model.spec or name == "stack" else 0.05
     return write_scenario(data | _some(random, share, checks=[["linearizable"], ["linearizable", "agreement"]]))
 
 
-def scenarios(models=tuple(PARAMETERS)):
+def scenarios(models: Sequence[str]) -> st.SearchStrategy[str]:
     """A run is too slow for Hypothesis to shrink, so it supplies only the randomness. Use `sim shrink` instead."""
     return st.builds(_scenario, st.sampled_from(models), st.randoms(use_true_random=True))
 
@@ -144,7 +151,7 @@ class Outcome(NamedTuple):
 WRONG = ("unclear refusal", "exception", "false alarm")
 
 
-def outcome_of(text):
+def outcome_of(text: str) -> Outcome:
     try:
         run = sim.run(load_text(text, "mine.yaml"))
     except ScenarioErrors as errors:

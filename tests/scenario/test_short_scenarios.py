@@ -42,11 +42,11 @@ def test_the_name_defaults_to_that_of_the_file(file, name):
     ("system", "rest", "settle_s"),
     [
         ("model: raft", "", 5),
-        ("model: raft", "checks: [{eventually: {progress: 20s}}]", 40),
-        ("model: llm_cache", "", 60),
+        ("model: raft", "checks: [{eventually: {progress: 20s}}]", 41),
+        ("model: llm_cache", "", 61),
         ("model: agentflow, parameters: {patience: 31500ms}", "", 32),
-        ("model: agentflow", "nemesis: {auto: true, parameters: {main: {patience: [10s, 50s]}}}", 50),
-        ("model: stack, parameters: {flow: {patience: 70s}}", "", 70),
+        ("model: agentflow", "nemesis: {auto: true, parameters: {main: {patience: [10s, 50s]}}}", 51),
+        ("model: stack, parameters: {flow: {patience: 70s}}", "", 71),
     ],
 )
 def test_settle_auto_appends_the_time_that_the_checks_need(system, rest, settle_s):
@@ -64,7 +64,7 @@ def test_settle_auto_gives_the_run_of_the_same_times_written_out(seed):
 def test_a_case_keeps_its_run_when_the_times_are_written_out():
     original = loaded("model: tyche", "nemesis: auto")
     case = case_of(original, 3).with_drawn_settings()
-    assert case.data["settle"] == "40s"
+    assert case.data["settle"] == "101s"
     assert sim.run(case.load(), 3).fingerprint == sim.run(original, 3).fingerprint
 
 

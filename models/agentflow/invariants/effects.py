@@ -12,6 +12,9 @@ StepId = tuple[str, int]
 def step_of_key(key: str) -> StepId:
     """Return the run id and step id from the start of an idempotency key, such as `c1.7/3`. Ignore any suffix."""
     run, _, rest = key.partition("/")
+    if rest[:1].isalpha() and "/" in rest:  # with several systems, a run id starts with a name such as `flow/c1`
+        client, _, rest = rest.partition("/")
+        run = f"{run}/{client}"
     digits = rest[: len(rest) - len(rest.lstrip("0123456789"))]
     return run, int(digits or 0)
 

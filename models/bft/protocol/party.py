@@ -19,6 +19,7 @@ from models.bft.events import (
 )
 from models.bft.protocol.core.cpu_queue import CpuQueue, Incoming
 from models.bft.protocol.core.link import Acknowledged, Numbered
+from models.bft.protocol.core.paths import split_path
 from models.bft.protocol.core.protocol import PartyBase, Protocol
 from models.bft.protocol.core.quorums import Quorums
 from models.bft.protocol.core.sizes import Size, size_of
@@ -193,7 +194,7 @@ class Party(PartyBase):
         protocol = self._protocols.get(instance)
         if protocol is not None:
             return protocol
-        parent_path, _, name = instance.rpartition("/")
+        parent_path, name = split_path(instance)
         if parent_path:
             parent = self.find(parent_path)
             protocol = None if parent is None else parent.child(name)
@@ -208,7 +209,7 @@ class Party(PartyBase):
         return list(self._protocols.items())
 
     def _is_early(self, instance: str) -> bool:
-        parent_path, _, name = instance.rpartition("/")
+        parent_path, name = split_path(instance)
         if not parent_path:
             return self.service.is_early(name)
         parent = self.find(parent_path)

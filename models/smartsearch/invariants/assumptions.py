@@ -29,4 +29,5 @@ def flushed_brokers(system: System[Settings], record: RunRecord, parameter: str)
             "unsynced-brokers",
             f"the brokers {join_names(crashed)} crashed, and may have lost records that they acknowledged without a "
             f"sync; the log tolerates that with `{parameter}`",
+            shown_by="acked-kept",
         )

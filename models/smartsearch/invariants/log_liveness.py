@@ -70,6 +70,7 @@ class LogLiveness(ConsumerProgressCheck):
     def __init__(self, settings: Settings, layout: Layout) -> None:
         super().__init__(settings, layout)
         self.settle_needed_ns = log_recovery_ns(settings)
+        self.settle_wanted_ns = self.settle_needed_ns + settings.poll_interval  # after which a consumer may leave
         self.claim = f"the log recovered within {format_ns(self.settle_needed_ns)} of healing"
         self._isr_events: dict[int, list[Emitted[e.IsrChanged | e.IsrLoaded]]] = {}
         self._rebalances: list[Emitted[e.Rebalancing]] = []

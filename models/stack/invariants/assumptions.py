@@ -2,10 +2,11 @@
 
 from collections.abc import Iterator
 
-from models.patterns.assumptions import intact_disks, intact_majority, intact_messages, surviving_roles
+from models import raft
+from models.patterns.assumptions import intact_disks, intact_messages, surviving_roles
 from models.smartsearch import flushed_brokers
 from models.stack.invariants.layers.wrappers import Layers
-from models.stack.protocol.deployment import Deployment, deploy
+from models.stack.protocol.deployment import Deployment, deploy, search_settings
 from models.stack.protocol.roles import servers_by_role
 from models.stack.settings import StackSettings
 from sim import RunRecord, System
@@ -20,10 +21,11 @@ def broken_assumptions(system: System[StackSettings], record: RunRecord) -> Iter
     replicated = {*layers.volume_owners, *(organisation.anchor for organisation in deployment.organisations)}
     for group in deployment.raft_groups.values():
         replicated.update(group)
-        yield from intact_majority(record, group)
+        yield from raft.group_assumptions(system.parameters.store, group, record)
     yield from intact_disks(record, [server for server in system.servers if server not in replicated])
     yield from surviving_roles(system, record)
-    yield from flushed_brokers(layers.systems["smartsearch"], record, parameter="search: {flush: each}")
+    search = System("smartsearch", deployment.search, search_settings(system.parameters))
+    yield from flushed_brokers(search, record, parameter="search: {flush: each}")
 
 
 def _honest_layers(

@@ -110,7 +110,9 @@ class DegradedTagged(Invariant):
     @sees(rfid_moe.RequestCompleted)
     def on_expert_reply(self, emitted: Emitted[rfid_moe.RequestCompleted]) -> None:
         if not emitted.event.failed:
-            self._expert_replies.setdefault(emitted.event.request.partition("/")[0], []).append(emitted)
+            # The id starts with the operation, whose client has a slash in its name if the expert's node has one.
+            parts = emitted.event.request.split("/")[: 1 + emitted.node.count("/")]
+            self._expert_replies.setdefault("/".join(parts), []).append(emitted)
 
     @sees(Answered)
     def on_answered(self, emitted: Emitted[Answered]) -> None:

@@ -22,6 +22,7 @@ class Liveness(LivenessCheck):
         self.settle_needed_ns = self._reply_timeout = settings.serve_within
         self.claim = f"every request was answered within {format_ns(self._reply_timeout)}"
         self._forget_after = settings.forget_after + settings.delay_max
+        self.settle_wanted_ns = self._reply_timeout + self._forget_after
         self._routing_delay = settings.overhead[1] + settings.delay_max
         self._retry = settings.retry
         self._saw_request = False

@@ -40,7 +40,7 @@ class Liveness(LivenessCheck, ClusterCheck):
         super().__init__(cluster, settings)
         # Two resyncs, the time to declare a silent node lost, and a margin.
         self._recovery_ns = 2 * settings.resync + settings.lost + settings.tolerance + 5 * SECOND
-        self.settle_wanted_ns = max(settings.patience, self._recovery_ns)
+        self.settle_wanted_ns = settings.patience + self._recovery_ns
         self._runtime_of = agents  # GPU node -> the server that runs its processes
         self._device_reports: dict[str, Emitted[e.DevicesMissing]] = {}
         self._start_timeouts: list[Emitted[e.AttemptState]] = []

@@ -35,6 +35,8 @@ def fault_free(loaded: LoadedScenario, seed: int, rounds: int = 1) -> SeededScen
     if loaded.scenario.network.https is None and any(entry.https for entry in loaded.scenario.systems.values()):
         data["network"] = {**data.get("network", {}), "https": "decrypted"}  # so that these requests are steps
     case, scenario = case_of(loaded, seed).with_data(data), loaded.scenario
+    if loaded.has_auto_settle:
+        case = case.with_duration(case.duration_ns)  # the search sets the duration of each run
     if not (runs_programs(scenario) and scenario.workload):
         return case
     workload: list[YamlMapping] = []
@@ -56,8 +58,7 @@ def fault_free(loaded: LoadedScenario, seed: int, rounds: int = 1) -> SeededScen
             workload += [{**kept, "operations": operations}, _prober(written)]
             last_ns = max(last_ns, start_ns - BACKGROUND_NS)
     duration_ns = max(needed_ns, last_ns + 2 * BACKGROUND_NS) + scenario.settle
-    case = case.with_duration(duration_ns)
-    return case.with_data({**case.data, "workload": workload})
+    return case.with_data({**case.data, "workload": workload}).with_duration(duration_ns)
 
 
 def recorded_requests(loaded: LoadedScenario) -> int:

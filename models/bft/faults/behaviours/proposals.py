@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import ClassVar, cast
 
 from models.bft.protocol.broadcast.promotion import Promotion
+from models.bft.protocol.core.paths import split_path
 from models.bft.protocol.messages import (
     CertifiedValue,
     Envelope,
@@ -168,7 +169,7 @@ class HidesStage(Behaviour):
 
     def outgoing(self, faulty: ByzantineNode, to: str, message: Message) -> Outgoing:
         body = innermost(message)
-        is_first_view = isinstance(message, Envelope) and message.instance.rpartition("/")[2].startswith("p1-")
+        is_first_view = isinstance(message, Envelope) and split_path(message.instance)[1].startswith("p1-")
         if not is_first_view or not isinstance(body, PbSend) or body.stage != self.stage or to in self.shown:
             return ((to, message),)
         faulty.record_misbehaviour(message, to)

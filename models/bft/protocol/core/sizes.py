@@ -7,6 +7,7 @@ run gives the cost for any l and λ.
 
 import msgspec
 
+from models.bft.protocol.core.paths import split_path
 from models.bft.protocol.messages import Body, CoinShare, FragmentEcho, FragmentReady, FragmentSend, PbShare, SkipShare
 from sim.agreement import Certificate, Share
 
@@ -57,7 +58,7 @@ def size_of(instance: str, body: Body, *, multisig: bool = False) -> Size:
     if isinstance(body, FragmentReady):
         return ONE_TOKEN  # counts as one token, because a hash of its list of digests would suffice
     tokens, values = _count(body, multisig)
-    if not values or not instance.rpartition("/")[2].startswith("c-"):
+    if not values or not split_path(instance)[1].startswith("c-"):
         return Size(messages=1, tokens=tokens, values=values)
     return Size(messages=1, tokens=tokens, vector=len(getattr(body, "value", b"")) * values)
 
