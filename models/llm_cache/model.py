@@ -95,7 +95,7 @@ MODEL = Model(
     admin_verbs=ADMIN_VERBS,
     validate=validate,
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=partial(crashes_only, stateful=()),
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={

@@ -10,11 +10,16 @@ from sim.invariants import BrokenAssumption, join_names
 BYZANTINE_TOLERANT_ROLES = "the parties of `bft`, and the anchors of `stack` with `organisations: true`"
 
 
-def crashes_only(system: System[Any], record: RunRecord) -> Iterator[BrokenAssumption]:
-    """The fault model of a system whose servers may crash, but follow the protocol and keep what they have synced."""
+def crashes_only(
+    system: System[Any], record: RunRecord, stateful: Collection[str] | None = None
+) -> Iterator[BrokenAssumption]:
+    """The fault model of a system whose servers may crash, but follow the protocol.
+
+    The `stateful` servers, by default all, must also keep what they have synced.
+    """
     yield from honest_nodes(record)
     yield from intact_messages(record)
-    yield from intact_disks(record, system.servers)
+    yield from intact_disks(record, system.servers if stateful is None else stateful)
     yield from surviving_roles(system, record)
 
 

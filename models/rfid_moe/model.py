@@ -145,8 +145,9 @@ def defaults(settings: Settings, _: bool) -> Defaults:
 
 
 def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[BrokenAssumption]:
-    yield from crashes_only(system, record)
-    nodes, needed = len(assign_roles(system.servers, system.parameters).nodes), system.parameters.expert_nodes_needed
+    layout = assign_roles(system.servers, system.parameters)
+    yield from crashes_only(system, record, stateful=(layout.ledger,))
+    nodes, needed = len(layout.nodes), system.parameters.expert_nodes_needed
     if nodes < needed:
         sentence = f"{nodes} expert nodes lack the memory for full service, which needs about {needed}"
         yield BrokenAssumption("capacity", f"{sentence}; omit `nodes`, or raise `vram`", is_for_liveness=True)

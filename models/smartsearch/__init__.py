@@ -22,7 +22,7 @@ from models.smartsearch.events import (
     Recovered,
 )
 from models.smartsearch.invariants import CHECKS
-from models.smartsearch.invariants.assumptions import flushed_brokers
+from models.smartsearch.invariants.assumptions import log_assumptions
 from models.smartsearch.invariants.base import LogCheck
 from models.smartsearch.invariants.landmarks import LANDMARKS
 from models.smartsearch.invariants.replica_logs import ReplicaLogs
@@ -117,8 +117,8 @@ __all__ = [
     "Worker",
     "digest_of",
     "embedding_named",
-    "flushed_brokers",
     "lay_out",
+    "log_assumptions",
     "pack",
     "paraphrase_ranks",
     "query",

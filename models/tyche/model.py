@@ -81,7 +81,7 @@ MODEL = Model(
     events=[events],
     aliases=ALIASES,
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=partial(crashes_only, stateful=()),
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles={  # groups of nodes that a fault can target

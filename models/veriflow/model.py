@@ -20,7 +20,8 @@ from models.veriflow.protocol.parts import Parts
 from models.veriflow.protocol.scheduling.scheduler import Scheduler
 from models.veriflow.protocol.storage.store import Store
 from models.veriflow.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, System
+from sim import SECOND, Actor, Defaults, Model, RunRecord, System
+from sim.invariants import BrokenAssumption
 
 # Resolves fault targets such as `role:scheduler` to the servers of the GPU job orchestrator that have that role.
 
@@ -134,6 +135,11 @@ def defaults(settings: Settings, _: bool) -> Defaults:
     return Defaults(control_plane_size(settings) + 2 * gpu_nodes, rate="2/s", mix=mix, timeout_ns=5 * SECOND)
 
 
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterable[BrokenAssumption]:
+    layout = layout_of(system.servers, system.parameters)
+    return crashes_only(system, record, stateful=(layout.store, layout.checkpoints))
+
+
 MODEL = Model(
     name="veriflow",
     about="Veriflow: GPU jobs; quotas with borrowing, gangs, preemption, one ledger, leases with fencing, watches",
@@ -143,7 +149,7 @@ MODEL = Model(
     admin_verbs=ADMIN_VERBS,
     validate=validate,
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=broken_assumptions,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=ROLES,

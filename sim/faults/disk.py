@@ -118,7 +118,7 @@ class Disk(Fault):
 
     def _impact(self, context: FaultContext) -> Impact:
         if self.destroys_synced_data():
-            hides_loss = bool(self.lying_fsync or self.lost_write or self.misdirected_write)
+            hides_loss = bool(self.lying_fsync or self.lost_write)
             return Impact(("damage",), sectors=tuple(context.damaged_sectors) or None, hides_loss=hides_loss)
         if self.failing_fsync:
             return Impact(("disk-error", "failed-sync"))

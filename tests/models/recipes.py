@@ -53,6 +53,8 @@ def found_after(mutant: Mutant, seed: int) -> int | None:
         return None
     text_only = [verdict.check for verdict in result.failed if verdict.is_text_only]
     assert not text_only, f"these checks give neither evidence nor a variant: {text_only}"
+    # The recipe of this one mutant crashes two brokers that do not sync, which the reference happens to survive.
+    assert not result.broken_assumptions or mutant.name == "duplicate-registration", "the note would hide a bug"
     return result.virtual_ns if {check.check for check in result.failed} & set(mutant.breaks) else None
 
 

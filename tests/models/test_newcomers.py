@@ -1,5 +1,7 @@
 """Every model works with its defaults, and on generated scenarios such as a new user writes."""
 
+from dataclasses import replace
+
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 
@@ -8,6 +10,7 @@ from sim.cli import main
 from sim.model import find_model, model_names
 from sim.scenario.loader import load_text
 from tests.models.newcomers import PARAMETERS, WRONG, outcome_of, scenarios
+from tests.models.recipes import MUTANTS, recipe_of, recorded
 
 
 def test_the_generator_covers_every_simulated_model():
@@ -60,6 +63,10 @@ def test_sim_new_refuses_a_misspelt_model_and_an_existing_file(tmp_path, capsys)
 
 
 FORMER_FALSE_ALARMS = {
+    "crashed-client-awaits-no-reply": """
+        systems: {main: {model: tyche}}
+        workload: {operations: [{at: 900ms, invoke: classify}]}
+        faults: [{at: 1s, for: 2s, crash: {nodes: all}}]""",
     "store-stays-down-in-recovery": """
         systems: {main: {model: veristore}}
         workload: {rate: 2/s}
@@ -73,3 +80,44 @@ FORMER_FALSE_ALARMS = {
 @pytest.mark.parametrize("name", FORMER_FALSE_ALARMS)
 def test_a_former_false_alarm_passes(name):
     assert outcome_of(f"        version: 3\n        settle: auto{FORMER_FALSE_ALARMS[name]}") == ("pass", "")
+
+
+@pytest.mark.parametrize(
+    "system",
+    ["agentflow", "agents", "bft", "gandom", "stack, parameters: {organisations: true, experts: true}"],
+    ids=lambda system: system.partition(",")[0],
+)
+def test_a_model_works_beside_a_second_system(system):
+    """The names of its nodes then have a slash, which these models also use in their ids."""
+    systems = f"{{main: {{defaults: model, model: {system}}}, kv: {{model: raft}}}}"
+    workload = "{system: main, rate: 5/s, mix: {deliver: 1}}" if system == "gandom" else "{system: main, rate: 5/s}"
+    run = sim.run(load_text(f"version: 3\nduration: 3s\nsystems: {systems}\nworkload: {workload}\n"))
+    assert run.failed == ()
+    assert run.counts.ok
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "veriflow/edge-triggered",
+        "veriflow/evicted-stuck",
+        "tyche/waits-for-runs",
+        "tyche/busy-for-ever",
+        "rfid_moe/calibration-only",
+    ],
+)
+def test_settle_auto_is_long_enough_to_show_a_planted_bug_of_liveness(name):
+    recipe = recipe_of(MUTANTS[name], planted=True)
+    (system,) = recipe.scenario.systems
+    fault_phase = f"{recipe.scenario.duration - recipe.scenario.settle}ns"
+    auto = recipe.with_({f"systems.{system}.defaults": "generic"}, settle="auto", duration=fault_phase)
+    assert sim.run(auto, recorded().get(name)).as_expected
+
+
+def test_a_copy_of_a_model_inherits_only_the_claims_that_still_describe_it():
+    raft, stack = find_model("raft"), find_model("stack")
+    assert replace(raft, name="mine").defaults is raft.defaults
+    for copy in (replace(raft, parameters=sim.Parameters), replace(raft, build=lambda _: None)):
+        assert (copy.defaults, copy.optional_checks, copy.assumptions(None, None)) == (None, {}, ())
+    assert replace(stack, build=lambda _: None).hides_leader_from_nemesis
+    assert not replace(stack, roles={**stack.roles, "leader": list}).hides_leader_from_nemesis

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from models.bft.protocol.core.quorums import Quorums
 from models.bft.settings import Settings
-from models.patterns.assumptions import intact_messages
+from models.patterns.assumptions import intact_disks, intact_messages, truthful_disks, wiped_servers
 from sim import RunRecord, System
 from sim.invariants import BrokenAssumption, join_names
 
@@ -14,6 +14,9 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     yield from intact_messages(record)
     yield from _few_faulty_parties(system, record)
     honest = [party for party in system.servers if party not in record.byzantine]
+    yield from truthful_disks(record, honest)
+    if settings.durable:  # there is no state transfer, so a party without its journal cannot rejoin
+        yield from intact_disks(record, [party for party in wiped_servers(record, honest) if party not in record.down])
     restarted = [party for party in honest if party not in record.down and faults.on(party).causing("down")]
     if restarted and not settings.durable:
         yield BrokenAssumption(

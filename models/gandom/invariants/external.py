@@ -18,6 +18,7 @@ from models.gandom.events import (
 from models.gandom.invariants.global_ledger import LEDGER_EVENTS, GlobalLedger
 from models.gandom.protocol.domain.ledger import RECEIVE, Movement
 from models.gandom.protocol.domain.order import ABORTED_STATES, COLLECTED
+from models.gandom.protocol.site.ingestion import delivery_of
 from sim import SECOND, Emitted, RunRecord, format_ns
 from sim.invariants import Invariant, node_and_time, sees
 
@@ -205,9 +206,9 @@ class ScanOnce(Invariant):
 
     def _receive(self, emitted: Emitted, entry: Movement) -> None:
         # `reason` identifies the goods. It starts with "label", "loose", "file" or "opening" (the initial stock).
-        kind, _, rest = entry.reason.partition("/")
+        kind = entry.reason.partition("/")[0]
         if kind == "loose":
-            self._receive_unlabelled(emitted, entry, rest.partition("/")[0])
+            self._receive_unlabelled(emitted, entry, delivery_of(entry.reason, emitted.node))
             return
         total = self._received[entry.reason] = self._received.get(entry.reason, 0) + entry.quantity
         opening = (entry.sku, entry.quantity if kind == "opening" else 0)  # Initial stock arrives in no box.

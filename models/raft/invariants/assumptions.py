@@ -22,11 +22,11 @@ def group_assumptions(settings: Settings, servers: Sequence[str], record: RunRec
     yield from truthful_disks(record, servers)
     yield from surviving_servers(record, voters, tolerated=minority)
     wiped = wiped_servers(record, voters)
-    if wiped and len({*wiped, *record.down}.intersection(voters)) > minority:
+    if len(wiped) > minority:
         sentence = (
             f"the disk of {join_names(wiped)} was wiped, which left no majority of {len(voters)} voters with data"
         )
-        yield BrokenAssumption("lost-data", sentence, is_for_liveness=len(wiped) <= minority)
+        yield BrokenAssumption("lost-data", sentence)
     corrupt = [server for server in servers if faults.damaging(server).corrupting()]
     if corrupt and settings.recovery == "cut":
         sentence = f"the disk of {join_names(corrupt)} was corrupted, which only `recovery: protocol-aware` tolerates"

@@ -148,6 +148,7 @@ class Balanced(Invariant):
         self._settings = settings
         self._router = full_model_of(settings.shape).router
         self._window = max(2 * settings.rebalance, 10 * SECOND)  # `rebalance` is the interval between rebalancings
+        self.settle_wanted_ns = self._window + settings.rebalance if settings.replicas and not settings.drift else 0
         self._pairs: list[tuple[int, int, tuple[int, ...]]] = []  # (time, layer, the experts chosen for a token)
         self._map: Emitted[MapChanged] | None = None
         self._popularity_shifted_at = 0

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from models import raft
-from models.patterns.assumptions import intact_disks, intact_messages, surviving_roles
-from models.smartsearch import flushed_brokers
+from models.patterns.assumptions import intact_disks, intact_messages, surviving_roles, wiped_servers
+from models.smartsearch import log_assumptions
 from models.stack.invariants.layers.wrappers import Layers
 from models.stack.protocol.deployment import Deployment, deploy, search_settings
 from models.stack.protocol.roles import servers_by_role
@@ -12,20 +12,26 @@ from models.stack.settings import StackSettings
 from sim import RunRecord, System
 from sim.invariants import BrokenAssumption, join_names
 
+_STATEFUL_ROLES = ("agentflow/notifier", "veriflow/store", "veriflow/checkpoints", "experts/ledger")
+"""Outside Raft and SmartSearch, the roles whose disks hold the only copy of some data."""
+
 
 def broken_assumptions(system: System[StackSettings], record: RunRecord) -> Iterator[BrokenAssumption]:
     deployment, layers = deploy(system.parameters, system.servers), system.shared(Layers)
     yield from _honest_layers(system, deployment, record)
     yield from _enough_correct_anchors(deployment, record)
     yield from intact_messages(record)
-    replicated = {*layers.volume_owners, *(organisation.anchor for organisation in deployment.organisations)}
     for group in deployment.raft_groups.values():
-        replicated.update(group)
         yield from raft.group_assumptions(system.parameters.store, group, record)
-    yield from intact_disks(record, [server for server in system.servers if server not in replicated])
+    roles = servers_by_role(system.parameters, system.servers)
+    stateful = [
+        server for role in _STATEFUL_ROLES for server in roles.get(role, ()) if server not in layers.volume_owners
+    ]
+    anchors = [organisation.anchor for organisation in deployment.organisations]
+    yield from intact_disks(record, [*stateful, *wiped_servers(record, anchors)])
     yield from surviving_roles(system, record)
     search = System("smartsearch", deployment.search, search_settings(system.parameters))
-    yield from flushed_brokers(search, record, parameter="search: {flush: each}")
+    yield from log_assumptions(search, record, parameter="search: {flush: each}")
 
 
 def _honest_layers(

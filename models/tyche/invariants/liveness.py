@@ -8,6 +8,12 @@ from sim import Emitted, RunRecord, format_ns
 from sim.invariants import LivenessCheck, sees
 
 
+def _waited_until_ns(sent: Emitted[Asked], record: RunRecord) -> int:
+    """A client that has crashed waits for no reply."""
+    crashes = record.disturbances.on(sent.node).causing("down")
+    return min((crash.since_ns for crash in crashes if crash.since_ns >= sent.t_ns), default=record.end_ns)
+
+
 class Liveness(LivenessCheck):
     """Every request gets a reply within `serve_within`. Time before the settle phase does not count.
 
@@ -82,7 +88,7 @@ class Liveness(LivenessCheck):
         return until - due <= faults.exceeding(self._retry).delay_ns(oldest, record.settle_ns)
 
     def after_settle(self, record: RunRecord) -> None:
-        unanswered = [(sent, record.end_ns) for sent in self._pending.values()]
+        unanswered = [(sent, _waited_until_ns(sent, record)) for sent in self._pending.values()]
         for sent, until in [*self._late, *unanswered]:
             due = max(sent.t_ns, record.settle_ns) + self._reply_timeout
             if due < until and not self.excused(self._is_behind_backlog(sent, due, until, record)):

@@ -56,8 +56,8 @@ class Ingestion:
 
     def count_unlabelled(self, reason: str, sku: str, quantity: int) -> None:
         """If a received box has no label, add it to its delivery's total. `reason` is the box's id in the ledger."""
-        kind, delivery, _ = (*reason.split("/", 2), "", "")[:3]
-        if kind == "loose":
+        if reason.startswith("loose/"):
+            delivery = delivery_of(reason, self._site.name)
             self._unlabelled[delivery, sku] = self._unlabelled.get((delivery, sku), 0) + quantity
 
     def enter_note(self, caller: Caller, note: EnterDeliveryNote) -> DeliveryNoteAck | None:
@@ -272,3 +272,8 @@ class Stocktaking:
             self.payments.close(order, CANCEL)
         elif order.state in (PAID, ACCEPTED, READY):
             self.payments.reject(order)
+
+
+def delivery_of(box_id: str, node: str) -> str:
+    """Return the delivery of a box. Its id has a client's name, which has as many slashes as the name of any `node`."""
+    return "/".join(box_id.split("/")[1 : 2 + node.count("/")])
