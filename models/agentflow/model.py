@@ -1,5 +1,6 @@
 """Defines the workflow engine's model. A scenario selects it with `systems: {flow: {model: agentflow, nodes: 9}}`."""
 
+from collections.abc import Iterable
 from functools import partial
 
 from models.agentflow import events
@@ -14,7 +15,8 @@ from models.agentflow.protocol.example.service import Service
 from models.agentflow.protocol.example.workflows import program
 from models.agentflow.settings import Settings
 from models.patterns.assumptions import crashes_only
-from sim import SECOND, Defaults, Model, System
+from sim import SECOND, Defaults, Model, RunRecord, System
+from sim.invariants import BrokenAssumption
 
 
 def build(system: System[Settings, Parts]) -> None:
@@ -33,6 +35,11 @@ def defaults(settings: Settings, _: bool) -> Defaults:
     return Defaults(default_node_count(settings, settings.services), rate="4/s", timeout_ns=30 * SECOND)
 
 
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterable[BrokenAssumption]:
+    """Each service runs on only one node."""
+    return crashes_only(system, record, unique=system.servers[-system.parameters.services :])
+
+
 MODEL = Model(
     name="agentflow",
     about="AgentFlow: event-sourced workflows; replay, retries, four timeouts, leases with fencing, signals, sagas",
@@ -41,7 +48,7 @@ MODEL = Model(
     verbs=ARGUMENT_COUNTS,
     validate=lambda settings, servers: validate_node_count(settings, servers, others=settings.services),
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=broken_assumptions,
     checks=CHECKS,
     landmarks=LANDMARKS,
     roles=roles_of(service=Service),

@@ -11,16 +11,17 @@ BYZANTINE_TOLERANT_ROLES = "the parties of `bft`, and the anchors of `stack` wit
 
 
 def crashes_only(
-    system: System[Any], record: RunRecord, stateful: Collection[str] | None = None
+    system: System[Any], record: RunRecord, stateful: Collection[str] | None = None, unique: Collection[str] = ()
 ) -> Iterator[BrokenAssumption]:
     """The fault model of a system whose servers may crash, but follow the protocol.
 
-    The `stateful` servers, by default all, must also keep what they have synced.
+    The `stateful` servers, by default all, must also keep their disks. The others may start with an empty one. No other
+    server can stand in for a `unique` one.
     """
     yield from honest_nodes(record)
     yield from intact_messages(record)
-    yield from intact_disks(record, system.servers if stateful is None else stateful)
-    yield from surviving_roles(system, record)
+    yield from usable_disks(record, system.servers, system.servers if stateful is None else stateful)
+    yield from surviving_roles(system, record, unique)
 
 
 def honest_nodes(record: RunRecord) -> Iterator[BrokenAssumption]:
@@ -48,6 +49,12 @@ def intact_disks(record: RunRecord, servers: Collection[str], tolerated: int = 0
         yield BrokenAssumption("lost-data", f"{join_names(damaged)} lost or damaged synced data, but {limit}")
 
 
+def usable_disks(record: RunRecord, servers: Collection[str], stateful: Collection[str]) -> Iterator[BrokenAssumption]:
+    """No server's files are corrupted, and no `stateful` server's disk is wiped."""
+    corrupting = record.disturbances.corrupting()
+    return intact_disks(record, [server for server in servers if server in stateful or corrupting.damaging(server)])
+
+
 def truthful_disks(record: RunRecord, servers: Collection[str]) -> Iterator[BrokenAssumption]:
     lying = record.disturbances.where(lambda fault: fault.impact.hides_loss)
     if affected := [server for server in servers if lying.on(server)]:
@@ -59,12 +66,13 @@ def wiped_servers(record: RunRecord, servers: Collection[str]) -> list[str]:
     return [server for server in servers if record.disturbances.damaging(server).causing("down")]
 
 
-def surviving_roles(system: System[Any], record: RunRecord) -> Iterator[BrokenAssumption]:
-    """Of the servers that run the same class of actor, at least one restarts."""
+def surviving_roles(system: System[Any], record: RunRecord, unique: Collection[str] = ()) -> Iterator[BrokenAssumption]:
+    """Of the servers that run the same class of actor, at least one restarts. So does each `unique` server."""
     servers_by_class: dict[object, list[str]] = {}
     for server in record.servers:
         factory, _ = system.factories[server]
-        servers_by_class.setdefault(factory.func if isinstance(factory, partial) else factory, []).append(server)
+        actor_class = factory.func if isinstance(factory, partial) else factory
+        servers_by_class.setdefault(server if server in unique else actor_class, []).append(server)
     lost = [server for group in servers_by_class.values() if set(group) <= set(record.down) for server in group]
     if lost:
         sentence = f"{join_names(lost)} stayed down, but progress needs one running server in each role"

@@ -1,5 +1,6 @@
 """Defines the ResumeSnap model. A scenario selects it with `systems: {snap: {model: resumesnap, nodes: 14}}`."""
 
+from collections.abc import Iterable
 from functools import partial
 
 from models.agentflow import ENGINE_EVENTS, EngineParts, default_node_count, deploy, roles_of, validate_node_count
@@ -16,7 +17,8 @@ from models.resumesnap.protocol.messages import ANALYZER, OUTLINER, SPEECH, SPEE
 from models.resumesnap.protocol.program import Nodes, Parts, program
 from models.resumesnap.protocol.provider import Provider
 from models.resumesnap.settings import Settings
-from sim import SECOND, Defaults, Model, System
+from sim import SECOND, Defaults, Model, RunRecord, System
+from sim.invariants import BrokenAssumption
 
 SERVICES = (ANALYZER, OUTLINER, SPEECH, SPEECH_FALLBACK)
 APPLICATION_NODES = 3 + len(SERVICES)
@@ -50,6 +52,11 @@ def defaults(settings: Settings, _: bool) -> Defaults:
     )
 
 
+def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterable[BrokenAssumption]:
+    """Each service runs on only one node."""
+    return crashes_only(system, record, unique=system.servers[-APPLICATION_NODES:])
+
+
 MODEL = Model(
     name="resumesnap",
     about="ResumeSnap: a pipeline on AgentFlow over flaky services; quota, cache, hedging, breakers, one deadline",
@@ -58,7 +65,7 @@ MODEL = Model(
     verbs=ARGUMENT_COUNTS,  # the operations that a workload may use
     validate=partial(validate_node_count, others=APPLICATION_NODES),
     defaults=defaults,
-    assumptions=crashes_only,
+    assumptions=broken_assumptions,
     checks=CHECKS,
     landmarks=LANDMARKS,  # situations that a scenario can require a run to reach
     roles=roles_of(gateway=Gateway, service=Provider),  # names by which faults can select nodes

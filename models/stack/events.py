@@ -103,6 +103,16 @@ class GpuMemoryFreed(Event, tag="PoolFreed"):
     """The emitting engine or serverless worker no longer holds GPU memory."""
 
 
+class SubmissionAdmitted(Event):
+    """The API began to work on a submission. A copy that the network has made has the same `call` as its original."""
+
+    traced: ClassVar[bool] = False
+
+    operation: str
+    call: tuple[str, int, int]
+    """The client, its incarnation and the id of its call."""
+
+
 class StoreCalled(Event):
     """A layer sent an encoded command or query to the Raft group of `server`."""
 

@@ -3,7 +3,7 @@
 A broken assumption excuses nothing: the checks still fail. It tells the user that the failure need not be a bug.
 """
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.checks.verdict import Verdict
@@ -26,9 +26,10 @@ class BrokenAssumption:
     def may_explain_anything(self) -> bool:
         return not (self.is_for_liveness or self.shown_by)
 
-    def may_explain(self, verdicts: Iterable[Verdict]) -> bool:
-        """Return whether it can be the reason for a failed or undecided verdict among these."""
+    def may_explain(self, verdicts: Sequence[Verdict]) -> bool:
+        """Return whether it can be the reason for a failure among these or, if there is none, an undecided verdict."""
+        failed = [verdict for verdict in verdicts if verdict.status == "fail"]
         if self.shown_by:
-            return any(verdict.status == "fail" and verdict.is_of(self.shown_by) for verdict in verdicts)
-        doubtful = (verdict for verdict in verdicts if verdict.status == "fail" or verdict.undecided)
+            return any(verdict.is_of(self.shown_by) for verdict in failed)
+        doubtful = failed or [verdict for verdict in verdicts if verdict.undecided]
         return any(verdict.kind == "liveness" or not self.is_for_liveness for verdict in doubtful)

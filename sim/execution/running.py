@@ -230,7 +230,8 @@ class Running:
         try:
             self.world.close()
         except Exception as error:
-            raise ModelCrash(find_crash_site(error, self.world.now)) from error
+            if not self._exception_verdicts:  # the task that has raised is still among the failed ones
+                raise ModelCrash(find_crash_site(error, self.world.now)) from error
         return result
 
     def _execute(self, after_instant: Callable[[], None] | None) -> Run:

@@ -63,6 +63,10 @@ def test_sim_new_refuses_a_misspelt_model_and_an_existing_file(tmp_path, capsys)
 
 
 FORMER_FALSE_ALARMS = {
+    "crashed-client-sends-no-signal": """
+        systems: {main: {model: agentflow}}
+        workload: {operations: [{at: 900ms, reminder: k0}, {at: 4s, chain: k0}]}
+        faults: [{at: 1s, for: 2s, crash: {nodes: clients}}]""",
     "crashed-client-awaits-no-reply": """
         systems: {main: {model: tyche}}
         workload: {operations: [{at: 900ms, invoke: classify}]}

@@ -8,7 +8,7 @@ from models.agentflow.invariants.deadlines import DeadlinesExact
 from models.agentflow.invariants.decisions import OneLease, ReplayEqual, StartOnce
 from models.agentflow.invariants.effects import EffectCount, SagaExact
 from models.agentflow.invariants.heartbeats import HeartbeatsKept
-from models.agentflow.invariants.liveness import Liveness
+from models.agentflow.invariants.liveness import ExampleLiveness, Liveness
 from models.agentflow.invariants.outcomes import OutcomeJustified
 from models.agentflow.invariants.records import DurableBeforeStart, LegalState, RecordedOnce
 from models.agentflow.invariants.steps import AttemptsPolicy, LateIgnored, TimeoutsEnforced
@@ -39,6 +39,7 @@ ENGINE_CHECKS: Mapping[str, Callable[[System[Any]], Check]] = {
 
 CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     **ENGINE_CHECKS,
+    "liveness": lambda system: ExampleLiveness(system.parameters.patience),
     "effect-count": lambda system: EffectCount(dedupe=system.parameters.dedupe),
     "saga-exact": lambda system: SagaExact(dedupe=system.parameters.dedupe),
     "answers-true": lambda _: RepliesMatchHistory(),

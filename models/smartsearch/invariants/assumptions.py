@@ -2,7 +2,14 @@
 
 from collections.abc import Iterator
 
-from models.patterns.assumptions import honest_nodes, intact_disks, intact_messages, surviving_roles, surviving_servers
+from models.patterns.assumptions import (
+    honest_nodes,
+    intact_disks,
+    intact_messages,
+    surviving_roles,
+    surviving_servers,
+    usable_disks,
+)
 from models.smartsearch.protocol.layout import lay_out
 from models.smartsearch.settings import Settings
 from sim import RunRecord, System
@@ -21,8 +28,9 @@ def log_assumptions(system: System[Settings], record: RunRecord, parameter: str)
     settings = system.parameters
     layout = lay_out(system.servers, settings)
     brokers = layout.brokers
+    others = [server for server in system.servers if server not in brokers]
     yield from intact_disks(record, brokers, tolerated=settings.min_isr - 1)
-    yield from intact_disks(record, [layout.controller] if settings.only_log else [layout.controller, layout.database])
+    yield from usable_disks(record, others, stateful=(layout.controller, layout.database))
     yield from surviving_servers(record, brokers, tolerated=settings.replication - settings.min_isr)
     # As in Kafka, a record that is acknowledged before its sync survives only if one in-sync replica keeps its power.
     crashed = [broker for broker in brokers if record.disturbances.on(broker).causing("down", "failed-sync")]

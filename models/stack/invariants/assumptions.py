@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from models import raft
-from models.patterns.assumptions import intact_disks, intact_messages, surviving_roles, wiped_servers
+from models.patterns.assumptions import intact_disks, intact_messages, surviving_roles, usable_disks, wiped_servers
 from models.smartsearch import log_assumptions
 from models.stack.invariants.layers.wrappers import Layers
 from models.stack.protocol.deployment import Deployment, deploy, search_settings
@@ -28,7 +28,9 @@ def broken_assumptions(system: System[StackSettings], record: RunRecord) -> Iter
         server for role in _STATEFUL_ROLES for server in roles.get(role, ()) if server not in layers.volume_owners
     ]
     anchors = [organisation.anchor for organisation in deployment.organisations]
-    yield from intact_disks(record, [*stateful, *wiped_servers(record, anchors)])
+    services = (deployment.notifier, *deployment.engines, *deployment.routers, *deployment.veriflow)
+    yield from usable_disks(record, (*services, *deployment.experts, *deployment.serverless), stateful)
+    yield from intact_disks(record, wiped_servers(record, anchors))
     yield from surviving_roles(system, record)
     search = System("smartsearch", deployment.search, search_settings(system.parameters))
     yield from log_assumptions(search, record, parameter="search: {flush: each}")

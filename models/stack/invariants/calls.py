@@ -2,7 +2,7 @@
 
 from collections import Counter, deque
 
-from models.stack.events import Answered, Asked, PortCalled
+from models.stack.events import Answered, Asked, PortCalled, SubmissionAdmitted
 from models.stack.invariants.replicas import WipedReplicas
 from models.stack.protocol.deployment import Deployment
 from models.stack.protocol.ports.backpressure import BUDGET_WINDOW, RETRY_SHARE_PPM
@@ -57,7 +57,8 @@ class CappedAmplification(Invariant):
     """Limits the retries at each port. A port is the interface through which one layer calls another.
 
     In any ten seconds, the number of retries is at most a tenth of the first attempts, plus one for each caller. A call
-    is a retry if it reuses an idempotency key, unless the client itself has repeated the operation.
+    is a retry if it reuses an idempotency key, unless the client itself has repeated the operation, or the network
+    has duplicated its submission.
 
     Also, no question may cause more than three inference calls.
     """
@@ -69,6 +70,8 @@ class CappedAmplification(Invariant):
         self._requests = Counter[str]()
         self._calls = Counter[tuple[str, str, str]]()
         self._generations = Counter[str]()
+        self._submissions: set[tuple[str, int, int]] = set()
+        self._copies = Counter[tuple[str, str]]()  # by API server and operation: duplicates that await their call
         self._callers: set[str] = set()
         self._first_attempts: dict[str, deque[int]] = {}
         self._retries: dict[str, deque[int]] = {}
@@ -78,10 +81,19 @@ class CappedAmplification(Invariant):
         self._callers.add(emitted.node)
         self._requests[emitted.event.operation] += 1
 
+    @sees(SubmissionAdmitted)
+    def on_submission(self, emitted: Emitted[SubmissionAdmitted]) -> None:
+        if emitted.event.call in self._submissions:
+            self._copies[emitted.node, emitted.event.operation] += 1
+        self._submissions.add(emitted.event.call)
+
     @sees(PortCalled)
     def count_retries(self, emitted: Emitted[PortCalled]) -> None:
         call = emitted.event
         self._callers.add(emitted.node)
+        if self._copies[emitted.node, call.operation]:
+            self._copies[emitted.node, call.operation] -= 1
+            return
         key = call.port, call.verb, call.key
         self._calls[key] += 1
         first_attempts = self._first_attempts.setdefault(call.port, deque())

@@ -114,3 +114,8 @@ def test_an_anchor_that_alters_its_own_store_requests_fails_no_check(seed, rate,
     rest = f"workload: {{clients: 2, rate: {rate}, mix: {{submit: 1}}}}\nfaults: [{', '.join(faults)}]"
     run = sim.run(scenario_of(rest, duration="6s").with_({"systems.stack.defaults": "model"}), seed)
     assert (run.failed, run.virtual_ns) == ((), 6 * sim.SECOND)
+
+
+def test_a_submission_that_the_network_duplicates_is_no_retry():
+    rest = "workload: {rate: 10/s, mix: {submit: 1}}\nfaults: [{at: 0s, link: {from: clients, duplicate: 100%}}]"
+    assert verdict_of(sim.run(scenario_of(rest, "")), "capped-amplification").status == "pass"

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from models import smartsearch
 from models.smartsearch import Api
-from models.stack.events import Submitted
+from models.stack.events import SubmissionAdmitted, Submitted
 from models.stack.protocol.ports.interfaces import CallContext, CallScope
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows import documents
@@ -34,6 +34,8 @@ class StackApi(Api):
         if not self._limit.try_acquire():  # refuse with BACKLOG, which is the status 429
             self.refuse(caller, f"{smartsearch.BACKLOG}: {self._submits_max} submissions are under way")
             return
+        call = caller.source, caller.incarnation, caller.id
+        self.emit(SubmissionAdmitted(f"{submission.tenant}/{submission.request}", call), at_once=True)
         self.spawn(self._accept(caller, submission))
 
     async def _accept(self, caller: Caller, submission: smartsearch.Submit) -> None:
