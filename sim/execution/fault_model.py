@@ -25,8 +25,7 @@ def assumption_notes(broken: Sequence[BrokenAssumption], verdicts: Sequence[Verd
 def exception_verdict(site: CrashSite) -> Verdict:
     """Return the verdict on a model that has raised an exception under faults that it does not claim to tolerate."""
     summary, error_class = site.say().partition("\n")[0], site.error.partition(":")[0]
-    detail = f"{summary}; the run ended there"
-    return Verdict(NO_EXCEPTION, "fail", detail, at_ns=site.t_ns, because=site.frames[-1:], variant=error_class)
+    return Verdict(NO_EXCEPTION, "fail", summary, at_ns=site.t_ns, because=site.frames[-1:], variant=error_class)
 
 
 def usage_notes(scenario: Scenario, deployments: Sequence[Deployment], history: History) -> Iterator[str]:

@@ -230,9 +230,28 @@ class Running:
         try:
             self.world.close()
         except Exception as error:
-            if not self._exception_verdicts:  # the task that has raised is still among the failed ones
-                raise ModelCrash(find_crash_site(error, self.world.now)) from error
+            site = find_crash_site(error, self.world.now)
+            if not (self._checks_enabled and self._may_be_unsafe(site.node)):
+                raise ModelCrash(site) from error
+            if not self._exception_verdicts:  # a task has raised, and nothing has awaited it
+                return self._with_late_exception(result, exception_verdict(site))
         return result
+
+    def _with_late_exception(self, result: Run, verdict: Verdict) -> Run:
+        self._exception_verdicts = (verdict,)
+        added = [warning for warning in self._assumption_notes(()) if warning not in result.warnings]
+        notes = tuple(note for _, note in added)
+        checks = (*result.checks, verdict)
+        failed = replace(
+            result,
+            verdict="fail",
+            as_expected=meets_expectation(result.expect, "fail", checks),
+            checks=checks,
+            notes=(*result.notes, *notes),
+            warnings=(*result.warnings, *added),
+            broken_assumptions=(*result.broken_assumptions, *notes),
+        )
+        return with_known(failed, self.scenario)
 
     def _execute(self, after_instant: Callable[[], None] | None) -> Run:
         programs = self._programs
