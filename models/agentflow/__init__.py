@@ -9,6 +9,7 @@ from models.agentflow.events import ENGINE_EVENTS, Attempted, Effect, ReadBack, 
 from models.agentflow.invariants import ENGINE_CHECKS
 from models.agentflow.invariants.base import HistoryCheck
 from models.agentflow.invariants.landmarks import LANDMARKS
+from models.agentflow.invariants.liveness import Liveness
 from models.agentflow.model import MODEL
 from models.agentflow.protocol.attempt import ActivityFailed, Attempt
 from models.agentflow.protocol.decider import Decider
@@ -92,6 +93,7 @@ __all__ = [
     "Heartbeat",
     "HistoryCheck",
     "Ledger",
+    "Liveness",
     "Outcome",
     "Policy",
     "PollDecision",

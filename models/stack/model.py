@@ -17,6 +17,7 @@ from models.stack.invariants.agreement import GroupsAgree
 from models.stack.invariants.assumptions import broken_assumptions
 from models.stack.invariants.landmarks import LANDMARKS
 from models.stack.invariants.layers.abandoned_requests import preload_liveness, serving_liveness
+from models.stack.invariants.layers.workflow_deadlines import WorkflowLiveness
 from models.stack.invariants.layers.wrappers import CheckFactory, Layers, layer_checks
 from models.stack.mutants import LEDGER_MUTANTS, MUTANTS
 from models.stack.mutants.store import MUTANTS as STORE_MUTANTS
@@ -437,7 +438,7 @@ def _group_checks(*groups: str) -> dict[str, CheckFactory]:
 CHECKS_OF_LAYERS = {
     **_group_checks("veristore", "metadata"),
     **layer_checks("smartsearch", smartsearch.CHECKS),
-    **layer_checks("agentflow", agentflow.ENGINE_CHECKS),
+    **layer_checks("agentflow", {**agentflow.ENGINE_CHECKS, "liveness": WorkflowLiveness}),
     **layer_checks("veriflow", veriflow.MODEL.checks),
     **layer_checks("preload", {**tyche.MODEL.checks, "liveness": preload_liveness}),
     **layer_checks("experts", rfid_moe.MODEL.checks),

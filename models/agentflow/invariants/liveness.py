@@ -28,8 +28,8 @@ class Liveness(LivenessCheck):
         if isinstance(event.event, h.TERMINAL):
             self._ended.setdefault(event.run, emitted.t_ns)
 
-    def is_abandoned(self, started: Emitted[Recorded], record: RunRecord) -> bool:  # noqa: ARG002
-        """Return whether the run waits for input that nobody will send."""
+    def may_be_late(self, started: Emitted[Recorded], record: RunRecord) -> bool:  # noqa: ARG002
+        """Return whether the application has a reason of its own for a run that exceeds the time limit."""
         return False
 
     def after_settle(self, record: RunRecord) -> None:
@@ -38,7 +38,7 @@ class Liveness(LivenessCheck):
             if (
                 due <= record.end_ns
                 and self._ended.get(run, due + 1) > due
-                and not self.excused(self.is_abandoned(started, record))
+                and not self.excused(self.may_be_late(started, record))
             ):
                 last = self._last_event[run]
                 sentence = (
@@ -63,7 +63,7 @@ class ExampleLiveness(Liveness):
             self._fully_signalled.add(emitted.event.run)
 
     @override
-    def is_abandoned(self, started: Emitted[Recorded], record: RunRecord) -> bool:
+    def may_be_late(self, started: Emitted[Recorded], record: RunRecord) -> bool:
         first_run = started.event.run.partition("~")[0]  # before any continue-as-new
         if first_run in self._fully_signalled:
             return False

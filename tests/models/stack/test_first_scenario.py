@@ -119,3 +119,11 @@ def test_an_anchor_that_alters_its_own_store_requests_fails_no_check(seed, rate,
 def test_a_submission_that_the_network_duplicates_is_no_retry():
     rest = "workload: {rate: 10/s, mix: {submit: 1}}\nfaults: [{at: 0s, link: {from: clients, duplicate: 100%}}]"
     assert verdict_of(sim.run(scenario_of(rest, "")), "capped-amplification").status == "pass"
+
+
+def test_a_question_may_take_the_time_that_its_client_has_given_it():
+    faults = "faults: [{at: 1500ms, for: 100ms, crash: {nodes: role:agentflow/worker}}]"
+    rest = f"settle: 10s\nworkload: {{timeout: 8s, operations: [{{at: 500ms, ask: k0}}]}}\n{faults}"
+    scenario = scenario_of(rest, "flow: {patience: 4s}, engine_time: 1s..1s", duration="12s")
+    verdict = verdict_of(sim.run(scenario), "agentflow/liveness")
+    assert (verdict.status, verdict.excused) == ("pass", 1)
