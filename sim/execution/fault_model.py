@@ -41,5 +41,12 @@ def usage_notes(scenario: Scenario, deployments: Sequence[Deployment], history: 
     if len(history) and not history.count("ok"):
         for item in deployments:
             name = item.system.name
-            if item.system.scripts and item.model.defaults and scenario.systems[name].defaults == "generic":
-                yield f"no operation succeeded; try the model's own defaults with --set systems.{name}.defaults=model"
+            if scenario.systems[name].defaults == "generic" and _has_short_timeout(item):
+                yield f"no operation succeeded; omit `timeout`, and try --set systems.{name}.defaults=model"
+
+
+def _has_short_timeout(deployment: Deployment) -> bool:
+    """Return whether a client gives up sooner than the model's defaults would let it."""
+    model, system = deployment.model, deployment.system
+    timeout_ns = None if model.defaults is None else model.defaults(system.parameters, True).timeout_ns
+    return timeout_ns is not None and any(script.timeout_ns < timeout_ns for script in system.scripts)
