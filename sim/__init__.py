@@ -1,7 +1,7 @@
 """Seedstorm: a deterministic discrete-event simulator for fault injection.
 
 Write a model: Actor, on, Timer, Message, Request, Event, Caller, Timeout, Refused, DiskError, Stream, Script, Step
-Describe it:   Model, Parameters, Defaults, System, Mutant, Landmark
+Describe it:   Model, Parameters, System, Mutant, Landmark
 Check it:      Invariant, LivenessCheck, sees, Check, RunRecord, Emitted, Verdict
 Durations:     Duration, DurationRange, MS, SECOND, format_ns
 Run it:        load, run, Run, open_run, open_sweep, and the commands sweep, shrink, explain, mutants
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sim.commands.notebook_api import explain, mutants, open_run, open_sweep, shrink, sweep
     from sim.execution.result import Run
     from sim.execution.running import run
-    from sim.model import Defaults, Model, Mutant, Parameters, System
+    from sim.model import Model, Mutant, Parameters, System
     from sim.programs.promises.operations import operation
     from sim.scenario.loader import load
     from sim.world.actor import Actor, on
@@ -41,7 +41,7 @@ _EXPORTS = {
     ".checks.landmark": ("Landmark",),
     ".checks.verdict": ("Verdict",),
     ".commands.notebook_api": ("explain", "mutants", "open_run", "open_sweep", "shrink", "sweep"),
-    ".model": ("Defaults", "Model", "Mutant", "Parameters", "System"),
+    ".model": ("Model", "Mutant", "Parameters", "System"),
     ".programs.promises.operations": ("operation",),
     ".execution.result": ("Run",),
     ".execution.running": ("run",),
@@ -63,7 +63,6 @@ __all__ = [
     "Actor",
     "Caller",
     "Check",
-    "Defaults",
     "DiskError",
     "Duration",
     "DurationRange",

@@ -113,7 +113,8 @@ def test_the_scenario_of_a_page_passes_and_all_its_faults_fire(page: str) -> Non
     loaded = load_text(text)
     result = run(loaded)
     assert result.ok
-    named = {*getattr(loaded.scenario.nemesis, "kinds", ()), *re.findall(r"(partition|crash):", text)}
+    named = {*getattr(loaded.scenario.nemesis, "kinds", ()), *re.findall(r"(partition|crash|byzantine):", text)}
+    named |= {"link"} if "reorder:" in text else set()
     assert {fault.kind for fault in result.fired} == named
 
 

@@ -15,8 +15,9 @@ from models.agentflow.protocol.example.service import Service
 from models.agentflow.protocol.example.workflows import program
 from models.agentflow.settings import Settings
 from models.patterns.assumptions import crashes_only
-from sim import SECOND, Defaults, Model, RunRecord, System
+from sim import SECOND, Model, RunRecord, System
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

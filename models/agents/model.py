@@ -17,7 +17,8 @@ from models.agents.protocol.supervisor import program
 from models.agents.protocol.vendor import Vendor
 from models.agents.settings import Settings
 from models.patterns.assumptions import crashes_only
-from sim import SECOND, Actor, Defaults, Model, System
+from sim import SECOND, Actor, Model, System
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

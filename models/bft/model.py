@@ -17,7 +17,7 @@ from models.bft.protocol.multivalued.views import LeaderBasedAgreement
 from models.bft.protocol.parts import Parts
 from models.bft.protocol.party import Party
 from models.bft.settings import MULTIVALUED, Settings, group_size_error
-from sim import SECOND, Actor, Defaults, Model, Parameters, System
+from sim import SECOND, Actor, Model, Parameters, System
 from sim.agreement import (
     Certified,
     CoinReleased,
@@ -29,6 +29,7 @@ from sim.agreement import (
     Proposed,
     Signed,
 )
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

@@ -17,7 +17,8 @@ from models.gandom.protocol.site.node import Site
 from models.gandom.protocol.topology import assign_roles, count_sites
 from models.gandom.settings import Settings
 from models.patterns.assumptions import crashes_only
-from sim import SECOND, Actor, Defaults, Model, System
+from sim import SECOND, Actor, Model, System
+from sim.parameters import Defaults
 
 SITES_MIN = 2
 """Sites are the servers that sell stock. There must be the office and at least one storefront."""

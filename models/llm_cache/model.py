@@ -18,7 +18,8 @@ from models.llm_cache.protocol.parts import Parts
 from models.llm_cache.protocol.router import Router
 from models.llm_cache.settings import Settings
 from models.patterns.assumptions import crashes_only
-from sim import Actor, Defaults, Model, System
+from sim import Actor, Model, System
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

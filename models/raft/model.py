@@ -17,7 +17,8 @@ from models.raft.protocol.election import CANDIDATE, FOLLOWER, LEADER
 from models.raft.protocol.membership import bootstrap
 from models.raft.protocol.node import Parts, RaftNode
 from models.raft.settings import Settings
-from sim import Actor, Defaults, Model, Parameters, System
+from sim import Actor, Model, Parameters, System
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

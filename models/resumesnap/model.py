@@ -17,8 +17,9 @@ from models.resumesnap.protocol.messages import ANALYZER, OUTLINER, SPEECH, SPEE
 from models.resumesnap.protocol.program import Nodes, Parts, program
 from models.resumesnap.protocol.provider import Provider
 from models.resumesnap.settings import Settings
-from sim import SECOND, Defaults, Model, RunRecord, System
+from sim import SECOND, Model, RunRecord, System
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 SERVICES = (ANALYZER, OUTLINER, SPEECH, SPEECH_FALLBACK)
 APPLICATION_NODES = 3 + len(SERVICES)

@@ -20,8 +20,9 @@ from models.rfid_moe.protocol.node import ExpertNode
 from models.rfid_moe.protocol.parts import Parts
 from models.rfid_moe.protocol.shards import LOADING
 from models.rfid_moe.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, RunRecord, System
+from sim import SECOND, Actor, Model, RunRecord, System
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 NODES_MIN = 2
 LAYERS_MAX, EXPERTS_MAX = 8, 64

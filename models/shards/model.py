@@ -12,8 +12,9 @@ from models.shards.mutants import MUTANTS
 from models.shards.protocol.messages import MAP_GROUP
 from models.shards.protocol.server import Parts, Server
 from models.shards.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, RunRecord, System, format_ns
+from sim import SECOND, Actor, Model, RunRecord, System, format_ns
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

@@ -22,7 +22,8 @@ from models.smartsearch.protocol.log.broker import Broker
 from models.smartsearch.protocol.log.controller import Controller
 from models.smartsearch.protocol.parts import Parts
 from models.smartsearch.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, System
+from sim import SECOND, Actor, Model, System
+from sim.parameters import Defaults
 
 LOG_VERBS = {"append": 1, "read": 1}
 

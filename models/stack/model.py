@@ -40,7 +40,8 @@ from models.stack.protocol.store.settings import StoreSettings
 from models.stack.protocol.wiring import Wiring
 from models.stack.protocol.workflows.leader_client import StackDecider, StackWorker
 from models.stack.settings import OrganisationSettings, StackSettings
-from sim import SECOND, Actor, Defaults, Event, Model, Mutant, Parameters, Script, System
+from sim import SECOND, Actor, Event, Model, Mutant, Parameters, Script, System
+from sim.parameters import Defaults
 
 # Derives the event declarations and the aliases of a composed model from the models of its layers.
 

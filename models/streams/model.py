@@ -17,7 +17,8 @@ from models.streams.protocol.parts import Parts
 from models.streams.protocol.sink import Sink
 from models.streams.protocol.worker import Worker
 from models.streams.settings import SINGLE_ROLES, Cluster, Settings
-from sim import Actor, Defaults, Model, System
+from sim import Actor, Model, System
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

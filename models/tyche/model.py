@@ -18,7 +18,8 @@ from models.tyche.protocol.controller import Controller
 from models.tyche.protocol.parts import Parts
 from models.tyche.protocol.worker import Worker
 from models.tyche.settings import Settings
-from sim import Actor, Defaults, Model, Parameters, System
+from sim import Actor, Model, Parameters, System
+from sim.parameters import Defaults
 
 
 def build(system: System[Settings, Parts]) -> None:

@@ -14,7 +14,8 @@ from models.ui_navigator.protocol.agent import Parts, program
 from models.ui_navigator.protocol.planner import Planner
 from models.ui_navigator.protocol.web_server import WebServer
 from models.ui_navigator.settings import Settings
-from sim import Defaults, Model, System
+from sim import Model, System
+from sim.parameters import Defaults
 
 APPLICATION_NODES = 3
 """The browser, the planner and the web server."""

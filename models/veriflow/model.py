@@ -20,8 +20,9 @@ from models.veriflow.protocol.parts import Parts
 from models.veriflow.protocol.scheduling.scheduler import Scheduler
 from models.veriflow.protocol.storage.store import Store
 from models.veriflow.settings import Settings
-from sim import SECOND, Actor, Defaults, Model, RunRecord, System
+from sim import SECOND, Actor, Model, RunRecord, System
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 # Resolves fault targets such as `role:scheduler` to the servers of the GPU job orchestrator that have that role.
 

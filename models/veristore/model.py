@@ -21,8 +21,9 @@ from models.veristore.protocol.engine.recovery import FAULTY, READY
 from models.veristore.protocol.node import StoreNode
 from models.veristore.protocol.parts import Parts
 from models.veristore.settings import Settings
-from sim import Actor, Defaults, Model, RunRecord, System
+from sim import Actor, Model, RunRecord, System
 from sim.invariants import BrokenAssumption
+from sim.parameters import Defaults
 
 QUICK_COLLECTION = {"upload_ttl": "10s", "grace": "2s", "collect_every": "1s"}
 """Parameters with which uploads expire, and are collected, within a short run."""

@@ -4,15 +4,15 @@
 name: stack-first
 about: The whole stack stays linearizable and in agreement under five kinds of fault.
 version: 3
-duration: 10s                     # faults occur in this time
+duration: 12s                     # faults occur in this time
 settle: auto                      # then all heal, and the run goes on for as long as the checks need
 systems:
   stack: {model: stack, parameters: {organisations: true}}   # four organisations keep a ledger by Byzantine agreement
 workload: {clients: 3, rate: 2/s}
 faults:
-  - {at: 2s, for: 1s, crash: {nodes: leader}}
-  - {at: 4s, for: 2s, partition: {isolate: leader}}
-  - {at: 1s, for: 8s, reorder: 30%}
-  - {at: 1s, for: 8s, duplicate: 20%}
-  - {at: 1s, for: 9s, byzantine: {nodes: role:org-1/anchor}}
+  - {at: 6s, for: 1s, crash: {nodes: leader}}
+  - {at: 8s, for: 2s, partition: {isolate: leader}}
+  - {at: 2s, for: 9s, reorder: 30%}
+  - {at: 2s, for: 9s, duplicate: 20%}
+  - {at: 1s, for: 11s, byzantine: {nodes: role:org-1/anchor}}
 checks: [linearizable, agreement]

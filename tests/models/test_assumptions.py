@@ -23,7 +23,7 @@ def broken(run):
     [
         ("model: raft", "{at: 1s, byzantine: {nodes: leader, twin: {}}}", ["byzantine"]),
         ("model: raft", "{at: 1s, byzantine: {nodes: all, twin: {}}}", ["byzantine"]),
-        ("model: shards", "{at: 1s, crash: {nodes: [n4, n5, n7, n8], restart: never}}", 2 * ["lost-quorum"]),
+        ("model: raft", "{at: 1s, crash: {nodes: servers, restart: never}}", ["lost-quorum"]),
         ("model: bft, nodes: 4, defaults: generic", "{at: 2ms, for: 1s, loss: 100%}", ["lossy-links"]),
         ("model: bft, nodes: 4, defaults: generic", "{at: 2ms, for: 1s, crash: {nodes: n1}}", ["volatile-parties"]),
         ("model: bft", "{at: 0s, crash: {nodes: [n1, n2], restart: never}}", ["too-many-faulty"]),

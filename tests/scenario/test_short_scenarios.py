@@ -133,6 +133,7 @@ def test_byzantine_draws_its_behaviours_and_the_plan_replays_them():
     runs = [sim.run(scenario, seed) for seed in range(6)]
     assert len({run.fired[0].effect for run in runs}) > 3
     for run in runs:
+        assert {"silent", "delay", "rush"}.isdisjoint(run.plan[0]["byzantine"])  # they would hide the lie
         assert set(run.plan[0]["byzantine"]) == set(run.fired[0].effect.split(", "))
         assert sim.run(scenario.with_(faults=list(run.plan)), run.seed).fingerprint == run.fingerprint
 

@@ -32,7 +32,6 @@ _NEMESIS_WEIGHTS = {
 }
 """How often the nemesis, the random fault generator, draws each behaviour."""
 _LIES = ("equivocate", "mutate", "replay", "twin")
-_OMISSIONS = ("withhold", "delay")  # `silent` would leave no message to lie in
 _FORGERIES = ("forged", "empty-certificate")
 
 
@@ -154,8 +153,11 @@ class Byzantine(Fault):
 
 
 def _draw_behaviours(world: World, targets: tuple[str, ...], stream: Stream) -> tuple[str, ...]:
-    """Draw a way to lie, and a second behaviour, which may be the same."""
+    """Draw a way to lie, and a second behaviour, which may be the same.
+
+    `silent`, `delay` and `rush` are never drawn, because they pass no message on to the behaviour that lies.
+    """
     if any(world.nodes[name].machine is not None for name in targets):
         return ("twin",)  # the other behaviours need the fields of a message, and a real program sends only bytes
     has_signed = any(share.signer in targets for share in world.registry.signed)
-    return stream.choice(_LIES), stream.choice((*_LIES, *_OMISSIONS, *(_FORGERIES if has_signed else ())))
+    return stream.choice(_LIES), stream.choice((*_LIES, "withhold", *(_FORGERIES if has_signed else ())))
