@@ -95,7 +95,9 @@ CHECKS: Mapping[str, Callable[[System[StackSettings]], Check]] = {
     "volume-recovered": lambda system: VolumeRecovered(system.shared(Layers).volume_owners),
     "bounded": lambda system: Bounded({OUTPUTS: OUTPUTS_LIMIT, JOURNAL_TAIL: system.parameters.flow.compact_every}),
     "deadline-kept": lambda _: DeadlineKept(),
-    "capped-amplification": lambda _: CappedAmplification(),
+    "capped-amplification": lambda system: CappedAmplification(
+        [org.anchor for org in system.shared(Organisations).all]
+    ),
     "replicas-return": _replicas_return,
     "goodput": _goodput,
     "layers": lambda system: LowestViolation(system.shared(LayerVerdicts)),

@@ -1,12 +1,15 @@
 """End-to-end checks of the AI stack: deadlines, retry amplification and recovery from overload."""
 
 from collections import Counter, deque
+from collections.abc import Collection
 
 from models.stack.events import Answered, Asked, PortCalled, SubmissionAdmitted
 from models.stack.invariants.replicas import WipedReplicas
 from models.stack.protocol.deployment import Deployment
+from models.stack.protocol.organisations.anchor import BATCH_INTERVAL
 from models.stack.protocol.ports.backpressure import BUDGET_WINDOW, RETRY_SHARE_PPM
 from sim import SECOND, Emitted, RunRecord, format_ns
+from sim.adversary import Acted
 from sim.invariants import Invariant, LivenessCheck, node_and_time, sees
 
 NETWORK_DELAY_ALLOWANCE = 1 * SECOND
@@ -60,13 +63,19 @@ class CappedAmplification(Invariant):
     is a retry if it reuses an idempotency key, unless the client itself has repeated the operation, or the network
     has duplicated its submission.
 
+    The `anchors` have no budget, because their retries do not grow with the load: each repeats one call at a fixed
+    interval. Only a faster repetition counts, and none of a Byzantine anchor.
+
     Also, no question may cause more than three inference calls.
     """
 
     name = "capped-amplification"
     claim = "retries stayed within a tenth of first attempts"
 
-    def __init__(self) -> None:
+    def __init__(self, anchors: Collection[str] = ()) -> None:
+        self._anchors = anchors
+        self._lying_anchors: set[str] = set()
+        self._last_anchor_calls: dict[str, Emitted[PortCalled]] = {}  # by key
         self._requests = Counter[str]()
         self._calls = Counter[tuple[str, str, str]]()
         self._generations = Counter[str]()
@@ -80,6 +89,19 @@ class CappedAmplification(Invariant):
     def on_request(self, emitted: Emitted[Asked]) -> None:
         self._callers.add(emitted.node)
         self._requests[emitted.event.operation] += 1
+
+    @sees(Acted)
+    def on_misbehaviour(self, emitted: Emitted[Acted]) -> None:
+        if emitted.node in self._anchors:
+            self._lying_anchors.add(emitted.node)
+
+    def _is_paced(self, retry: Emitted[PortCalled]) -> bool:
+        """Return whether an anchor has waited before this retry. After a restart, it reads its batches again."""
+        last = self._last_anchor_calls.get(retry.event.key)
+        self._last_anchor_calls[retry.event.key] = retry
+        if last is None or last.incarnation != retry.incarnation or retry.node in self._lying_anchors:
+            return True
+        return retry.t_ns - last.t_ns >= BATCH_INTERVAL // 2  # its clock may run fast
 
     @sees(SubmissionAdmitted)
     def on_submission(self, emitted: Emitted[SubmissionAdmitted]) -> None:
@@ -103,6 +125,8 @@ class CappedAmplification(Invariant):
                 times.popleft()
         if self._calls[key] <= max(1, self._requests[call.operation]):
             first_attempts.append(emitted.t_ns)
+            return
+        if emitted.node in self._anchors and self._is_paced(emitted):
             return
         retries.append(emitted.t_ns)
         limit = len(self._callers) + len(first_attempts) * RETRY_SHARE_PPM // MILLION

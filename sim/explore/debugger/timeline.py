@@ -160,6 +160,8 @@ class Timeline:
             cause = self.cause_of(record)
             if cause is None or (record.code == codes.WAKE and cause.t_ns != record.t_ns):  # no answer came
                 return violation
+            if record.code == codes.DELIVER and cause.node not in self.clients:
+                return cause  # it sent the reply, even if a server has called the store that it hosts itself
             record = cause
         return record
 

@@ -127,3 +127,9 @@ def test_a_question_may_take_the_time_that_its_client_has_given_it():
     scenario = scenario_of(rest, "flow: {patience: 4s}, engine_time: 1s..1s", duration="12s")
     verdict = verdict_of(sim.run(scenario), "agentflow/liveness")
     assert (verdict.status, verdict.excused) == ("pass", 1)
+
+
+def test_anchors_that_wait_for_their_stores_exceed_no_retry_budget():
+    replicas = ", ".join(f"role:org-{number}/replica" for number in range(1, 5))
+    run = sim.run(scenario_of(f"faults: [{{at: 0s, crash: {{nodes: [{replicas}]}}}}]", duration="12s"))
+    assert verdict_of(run, "capped-amplification").status == "pass"
