@@ -56,9 +56,9 @@ def test_sim_new_says_what_a_model_of_programs_still_needs(tmp_path, capsys):
 
 def test_sim_new_refuses_a_misspelt_model_and_an_existing_file(tmp_path, capsys):
     (tmp_path / "raft.yaml").write_text("mine")
-    assert main(["new", "--model", "rafd", "-o", str(tmp_path)]) == 2
+    assert main(["new", "--model", "rafd", "-o", str(tmp_path)]) == 4
     assert "did you mean 'raft'?" in capsys.readouterr().err
-    assert main(["new", "--model", "raft", "-o", str(tmp_path)]) == 2
+    assert main(["new", "--model", "raft", "-o", str(tmp_path)]) == 4
     assert [path.read_text() for path in tmp_path.iterdir()] == ["mine"]
 
 

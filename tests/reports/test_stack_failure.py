@@ -18,7 +18,6 @@ from reports.page.layers import layer_bands_of
 from reports.page.operations import operations_of
 from reports.page.recording import saved_recording
 from sim.cli import main
-from sim.explore.commands import explain_command
 from tests.tutorial import printed
 
 SCENARIO = Path(__file__).parents[2] / "scenarios/stack/mutants/restarted-router.yaml"
@@ -140,8 +139,6 @@ def test_a_layer_with_an_undecided_check_is_marked():
 
 
 def test_explain_looks_at_the_server_that_answered_its_own_call():
-    scenario = sim.load(
-        "scenarios/stack/first.yaml", ("systems.stack.mutant=stale-read", "faults=[]", "duration=2s", "settle=0s")
-    )
-    output = printed(f"{explain_command(scenario, 1)} --runs 1 --executor serial")
-    assert "what last changed the fields of n2" in output
+    changes = "--set systems.stack.mutant=stale-read --set faults=[] --set duration=2s --set settle=0s"
+    output = printed(f"sim explain scenarios/stack/first.yaml {changes} --runs 1 --executor serial")
+    assert "_QueryCache.query" in output

@@ -24,10 +24,6 @@ class LowestViolation(Check):
     @override
     def conclude(self, record: RunRecord) -> Verdict:
         violations, summary = self._verdicts.violations(), self._verdicts.summary()
-        if not violations and (undecided := self._verdicts.undecided_layers()):
-            return Verdict(
-                self.name, "pass", f"no layer has a violation; undecided: {', '.join(undecided)}", because=summary
-            )
         if not violations:
             return Verdict(self.name, "pass", "every layer kept its own guarantees", because=summary)
         layers = tuple(violation.check.partition("/")[0] for violation in violations)
