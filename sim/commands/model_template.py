@@ -61,6 +61,8 @@ def _checks_for(model: Model) -> list[str]:
 def _system_hint(model: Model) -> str:
     if model.example_parameters:
         return "Replace these parameters with the names of your own code."
+    if model.is_program and "options" in model.parameters.model_fields:
+        return "A real server may lose acknowledged writes by default. The parameter `options` configures it."
     hints = [f"The parameter `{name}: true` adds an optional part." for name in model.extensions]
     if model.mutants:
         hints.append(f"`mutant: {next(iter(model.mutants))}` plants a bug; `sim list --mutants` has the others.")
