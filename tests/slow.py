@@ -3,10 +3,12 @@
 `slow.txt` lists each test case that needs half a second or more, with its measured time. `make test` skips these cases.
 Continuous integration runs them, except for the nightly ones: those that need over `NIGHTLY_S`, and those with the mark
 `nightly`. Of these it runs a sample, which changes with each commit. `--record-slow` updates the list.
+A case with the mark `always` is never sampled. With `always(only_in_ci=True)`, `make test` skips it.
 """
 
 import os
 import subprocess
+import time
 import zlib
 from collections import Counter
 from pathlib import Path
@@ -20,6 +22,7 @@ TURNS = 8
 """Continuous integration runs one of this many nightly tests."""
 LIST = "tests/slow.txt"
 
+_SKIP_SLOW = pytest.mark.skip("slow; `CI=true make test` or `make nightly` runs them")
 _shared_setups_s = {}
 
 
@@ -50,33 +53,51 @@ def pytest_collection_modifyitems(config, items):
         return
     seconds, turn = read_list(config.rootpath), current_turn(config.rootpath)
     for item in items:
-        if item.get_closest_marker("always"):
+        if always := item.get_closest_marker("always"):
+            if always.kwargs.get("only_in_ci") and not CI:
+                item.add_marker(_SKIP_SLOW)
             continue
         is_marked, is_slow = item.get_closest_marker("nightly") is not None, item.nodeid in seconds
         is_nightly = is_marked or seconds.get(item.nodeid, 0) > NIGHTLY_S
         if not CI and (is_slow or is_marked):
-            item.add_marker(pytest.mark.skip("slow; `CI=true make test` or `make nightly` runs them"))
+            item.add_marker(_SKIP_SLOW)
         elif is_nightly and zlib.crc32(item.nodeid.encode()) % TURNS != turn:
             item.add_marker(pytest.mark.skip(f"not in sample {turn} of the nightly tests; `make nightly` runs them"))
 
 
-def _cpu_s():
-    return sum(os.times()[:4])
+class Stopwatch:
+    """Measures the CPU time of this process and its children.
+
+    Linux adds all CPU time of a child when the child is reaped, even if it has served earlier tests for minutes.
+    Children therefore count for at most the time that has passed.
+    """
+
+    def __init__(self):
+        self.own_s, self.children_s, self.wall_s = self._read()
+
+    @staticmethod
+    def _read():
+        times = os.times()
+        return times.user + times.system, times.children_user + times.children_system, time.monotonic()
+
+    def cost_s(self):
+        own_s, children_s, wall_s = self._read()
+        return own_s - self.own_s + min(children_s - self.children_s, wall_s - self.wall_s)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(fixturedef):
-    began_s = _cpu_s()
+    stopwatch = Stopwatch()
     try:
         return (yield)
     finally:
         if fixturedef.scope != "function":
-            _shared_setups_s[fixturedef] = _cpu_s() - began_s
+            _shared_setups_s[fixturedef] = stopwatch.cost_s()
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item):
-    item.began_cpu_s = _cpu_s()
+    item.stopwatch = Stopwatch()
     return (yield)
 
 
@@ -86,7 +107,7 @@ def pytest_runtest_makereport(item):
     report = yield
     fixtures = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {})
     shared_s = sum(_shared_setups_s.get(fixture, 0) for group in fixtures.values() for fixture in group)
-    report.cost_s = max(_cpu_s() - item.began_cpu_s, min(shared_s, NIGHTLY_S))
+    report.cost_s = max(item.stopwatch.cost_s(), min(shared_s, NIGHTLY_S))
     report.is_exempt = item.get_closest_marker("always") is not None
     return report
 

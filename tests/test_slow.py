@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.slow import TURNS, read_list
+from tests.slow import TURNS, Stopwatch, read_list
 
 ROOT = Path(__file__).parents[1]
 TESTS = """
@@ -20,10 +20,15 @@ def test_very_slow(): pass
 @pytest.mark.nightly
 def test_marked(): pass
 
+@pytest.mark.always(only_in_ci=True)
+def test_guard(): pass
+
 def test_unlisted(request):
-    request.node.began_cpu_s -= 60
+    request.node.stopwatch.own_s -= 60
 """
-LISTED = "2 test_it.py::test_slow\n50 test_it.py::test_very_slow\n2 test_it.py::test_marked\n"
+LISTED = (
+    "2 test_it.py::test_slow\n50 test_it.py::test_very_slow\n2 test_it.py::test_marked\n50 test_it.py::test_guard\n"
+)
 
 
 @pytest.fixture
@@ -49,11 +54,11 @@ def test_slow_tests_are_left_out_locally_and_an_unlisted_one_is_named(run):
 
 def test_the_samples_of_continuous_integration_cover_each_nightly_test_once(run):
     passed = [name for turn in range(TURNS) for name in run(CI="true", SEEDSTORM_TURN=str(turn))[0]]
-    assert [passed.count(name) for name in ("slow", "very_slow", "marked")] == [TURNS, 1, 1]
+    assert [passed.count(name) for name in ("slow", "very_slow", "marked", "guard")] == [TURNS, 1, 1, TURNS]
 
 
 def test_a_nightly_run_has_all_tests_and_can_record_their_times(run, tmp_path):
-    assert len(run("--record-slow", SEEDSTORM_NIGHTLY="1")[0]) == 5
+    assert len(run("--record-slow", SEEDSTORM_NIGHTLY="1")[0]) == 6
     recorded = read_list(tmp_path)
     assert (recorded["test_it.py::test_unlisted"] >= 60, "test_it.py::test_very_slow" in recorded) == (True, False)
 
@@ -61,3 +66,9 @@ def test_a_nightly_run_has_all_tests_and_can_record_their_times(run, tmp_path):
 def test_the_list_names_only_tests_that_exist():
     functions = {tuple(name.partition("[")[0].split("::")[:2]) for name in read_list(ROOT)}
     assert [(file, name) for file, name in sorted(functions) if name not in (ROOT / file).read_text()] == []
+
+
+def test_a_child_that_has_served_earlier_tests_is_not_charged_to_the_test_that_reaps_it():
+    stopwatch = Stopwatch()
+    stopwatch.children_s -= 300
+    assert stopwatch.cost_s() < 10
