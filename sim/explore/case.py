@@ -80,7 +80,9 @@ class SeededScenario:
         loaded = self.load()
         resolved = with_seed_choices(loaded, self.seed)
         if resolved is not loaded:
-            return case_of(resolved, self.seed).with_drawn_settings()
+            case = case_of(resolved, self.seed)
+            if case.text != self.text:  # a seed may draw a value that the scenario already has
+                return case.with_drawn_settings()
         chosen = drawn_parameters(loaded.scenario, self.seed)
 
         def change(data: YamlMapping) -> None:
