@@ -27,7 +27,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-RELEASES = ("09f6f52", "d95b6f8", "a74c390")
+RELEASES = ("09f6f52", "d95b6f8", "a74c390", "1d703a5", "645bf38")
 FOLDER = Path(__file__).with_name("surface")
 Surface = dict[str, set[str]]
 

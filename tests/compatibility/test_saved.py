@@ -135,9 +135,10 @@ def test_a_trace_with_one_other_letter_is_not_shown(saved: Path) -> None:
         frames.messages(sim.open_run(file.parent))
 
 
-def test_the_recording_of_a_real_program_opens_whole_and_its_seed_repeats(tmp_path, monkeypatch):
+@pytest.mark.parametrize("release", ["a74c390", "1d703a5", "645bf38"])
+def test_the_recording_of_a_real_program_opens_whole_and_its_seed_repeats(tmp_path, monkeypatch, release):
     monkeypatch.setattr(sys, "path", list(sys.path))
-    monkeypatch.chdir(shutil.copytree(HERE / "saved" / "a74c390", tmp_path / "project"))
+    monkeypatch.chdir(shutil.copytree(HERE / "saved" / release, tmp_path / "project"))
     run = sim.open_run("journal/1")
     assert [verdict.check for verdict in run.failed] == ["linearizable"]
     assert (frames.messages(run)["fate"] == "delivered").sum() == run.counts.delivered > 0

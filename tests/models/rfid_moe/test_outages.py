@@ -25,12 +25,12 @@ def test_a_node_that_ran_with_its_clock_ahead_is_heard_after_it_lost_its_disk() 
         "faults=[{at: 1s, for: 2s, clock: {nodes: n6, jump: 1h}}, {at: 2s, for: 100ms, crash: {nodes: n6}},"
         " {at: 5s, for: 100ms, crash: {nodes: n6, disk: wipe}}]"
     )
-    assert ran("wiped-node", faults, "duration=20s", "settle=14s").failed == ()
+    assert ran("wiped-node", faults, "duration=20s", "settle=14s").verdict == "pass"
 
 
 def test_a_claim_that_ends_while_the_ledger_is_down_is_given_back() -> None:
     faults = "faults=[{at: 1s, for: 1s, call: models.rfid_moe.faults:claim_vram}, {at: 1500ms, crash: {nodes: n1}}]"
-    assert ran("rollout-without-room", faults, "systems.moe.parameters.rollouts=[]").failed == ()
+    assert ran("rollout-without-room", faults, "systems.moe.parameters.rollouts=[]").verdict == "pass"
 
 
 def test_a_node_fetches_an_image_from_the_next_holder_if_one_is_dead() -> None:
@@ -81,7 +81,7 @@ def test_a_late_copy_of_a_load_does_not_free_the_row_of_a_busy_buffer() -> None:
         " {at: 0s, straggle: {from: n2, to: 'role:expert', share: 100%, copy: 100%, max_delay: 2s}}]"
     )
     loaded = load(SCENARIOS / "mutants/busy-buffer.yaml", (faults, "systems.moe.mutant=", "expect=pass"))
-    assert run(loaded, 16).failed == ()
+    assert run(loaded, 16).verdict == "pass"
 
 
 def test_a_fetch_from_an_earlier_epoch_does_not_block_the_staging_buffer() -> None:
