@@ -67,7 +67,7 @@ def deploy(
                 system, driver_name(scenario), tests.singleton, tests.environment, like_its_servers=bool(tests.system)
             )
         if own and recorded_workload(scenario) is not None:
-            from sim.recorded.replay import put_replay  # a run of models does not load it
+            from sim.recorded.judge import put_replay  # a run of models does not load it
 
             put_replay(system, scenario)
         deployments.append(Deployment(model, system))

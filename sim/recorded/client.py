@@ -1,6 +1,6 @@
 """The node that sends recorded requests, and the checks that report its verdicts.
 
-Its process only carries out jobs: it sends one request, or reads one store. `replay.py` decides what to do.
+Its process only carries out jobs: it sends one request, or reads one store. A `Replay` decides what to do.
 """
 
 from collections.abc import Callable, Iterator

@@ -15,10 +15,12 @@ from urllib.parse import unquote
 
 from sim.programs.machine.addresses import hostname
 from sim.programs.python.child.clients.rows import ROWS_MAX, Tables, as_cell
+from sim.recorded.driver import CannotReplay, Procedure, note
 from sim.scenario.deployment import server_names
 from sim.scenario.roles import roles_of, words_of
 from sim.scenario.schema import Scenario, SystemEntry
 from sim.world.node import Node
+from sim.world.world import World
 
 _KINDS: Final = {
     "postgres": r"postgres|pgvector|postgis|timescale",
@@ -130,3 +132,38 @@ def _sqlite_tables(database: sqlite3.Connection) -> Iterator[tuple[str, list[dic
         cursor = database.execute(f'select * from "{quoted}" limit {ROWS_MAX + 1}')
         columns = [column[0] for column in cursor.description]
         yield name, [dict(zip(columns, map(as_cell, row), strict=True)) for row in cursor]
+
+
+class StoreReader:
+    """Reads all stores of one run."""
+
+    def __init__(self, world: World, scenario: Scenario, urls: tuple[str, ...]) -> None:
+        self._world = world
+        self._roles = roles_of(scenario)
+        self._stores = find_stores(scenario, urls)
+
+    def read(self) -> Procedure[Tables]:
+        tables = Tables()
+        for system, logins in self._stores.items():
+            errors = []
+            for store in logins:
+                error, own = yield ("read", *store[1:])
+                if not error:
+                    tables |= {f"{system}.{name}": rows for name, rows in own.items()}
+                    break
+                errors.append(error)
+            if not logins:
+                note(
+                    self._world,
+                    f"store {system}",
+                    f"{system} is not compared: only PostgreSQL, MySQL, Redis and SQLite are",
+                )
+            elif len(errors) == len(logins):
+                raise CannotReplay(f"{system} cannot be read: {errors[0]}; `requests.stores` takes a URL with a login")
+        for node in self._world.nodes.values():
+            if not node.is_client and self._roles.get(node.system) != "external":
+                try:
+                    tables |= {f"{node.name}.{name}": rows for name, rows in read_sqlite(node).items()}
+                except sqlite3.Error as error:
+                    raise CannotReplay(f"an SQLite database of {node.name} cannot be read: {error}") from None
+        return tables
