@@ -12,7 +12,7 @@ from sim.execution.result import Run
 from sim.explore.debugger.state_log import LoggedChange
 from sim.explore.traces.layers import LayerView
 from sim.explore.traces.records import TraceRecord, TypeNames
-from sim.explore.traffic.connections import Connection, connections_of, with_speech
+from sim.explore.traffic.connections import Connection, connections_of, with_message_texts
 from sim.scenario.choices import with_seed_choices
 from sim.scenario.loader import LoadedScenario
 from sim.world.message import Emitted
@@ -90,7 +90,7 @@ def _joined(loaded: LoadedScenario, run: Run, recording: recorded.Recording, ver
     return Recording(
         loaded=loaded,
         run=run,
-        records=with_speech(records, connections),
+        records=with_message_texts(records, connections),
         connections=connections,
         emitted=recording.emitted,
         roles=recording.roles,

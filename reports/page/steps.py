@@ -7,8 +7,9 @@ from reports.page.document import LabelledValue, render_page
 from reports.page.text import escape_and_truncate
 from reports.steps import coverage_lines, headline
 from sim.execution import run_files
+from sim.explore.steps.faults import changes_of
 from sim.explore.steps.result import StepResult
-from sim.steps.watcher import Step
+from sim.steps.step import Step
 
 _TEXT_MAX = 600
 
@@ -39,7 +40,7 @@ def _caption(step: Step) -> str:
     """A reply stands beside its request, so it needs no name."""
     if step.kind == "reply":
         return f"reply: {step.outcome}"
-    return step.text if step.kind in ("file", "write") else step.name
+    return (step.text if step.kind in ("file", "write") else step.name) + changes_of(step)
 
 
 def _safe(text: str) -> str:

@@ -1,7 +1,7 @@
 """The interface of the simulator's checks. A check observes the events of a run, and returns a verdict at its end."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from types import FunctionType
 from typing import Any, ClassVar, TypeVar
@@ -13,7 +13,7 @@ from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import Verdict
 from sim.world.message import Emitted, Event
 from sim.world.operations import OperationRow
-from sim.world.received import ReceivedRequest
+from sim.world.received import EffectRules, ReceivedRequest
 
 F = TypeVar("F", bound=Callable[..., None])
 
@@ -50,6 +50,8 @@ class RunRecord:
     """Whether the scenario's network loses messages even without faults."""
     clock_error_ns_max: int = 0
     """How far the scenario lets a server's clock be off by the end of the run, even without faults."""
+    effect_rules: Mapping[str, EffectRules] = field(default_factory=dict, hash=False)
+    """By system, what the scenario declares about the effects of its `requests`."""
 
     @cached_property
     def disturbances(self) -> Disturbances:

@@ -3,28 +3,30 @@
 import json
 from collections import Counter
 from collections.abc import Sequence
-from fnmatch import fnmatchcase
 from typing import Annotated, Literal
 
 from pydantic import Field
 
 from sim.checks.check import Check, RunRecord
+from sim.checks.effects import Effect, advice_on, asks_a_model, effects_of, matches, may_be_carried_out
 from sim.checks.verdict import Verdict, nothing_judged
-from sim.world.received import ReceivedRequest
+from sim.wire.message import as_text
+from sim.world.received import EffectRules, ReceivedRequest
 from sim.world.units import format_count, format_ns
 
 _Text = Annotated[str, Field(min_length=1)]
 _TEXT_MAX, _LINES_MAX = 200, 6
+_DEFAULT_GLOBS = ("POST *", "PATCH *")
 _ONLY_EXTERNAL = "only a system with `role: external` keeps records"
 
 
 class EffectsOnce(Check):
     """No external system carries out the same request twice, unless both attempts have the same idempotency key.
 
-    `requests` are globs such as `POST /refunds`; by default every POST and PATCH counts, except those to a model
-    provider. Two requests are the same if their paths and the fields `by` are equal, by default all fields of the
-    query and the body. The key is a header such as `Idempotency-Key`, or the field `key`. The result is unknown if an
-    attempt that the server never answered has such a twin, because the server may have carried it out.
+    `requests` are globs such as `POST /refunds`. By default every POST and PATCH counts, except those that seem to be
+    reads. Two requests are the same if their paths and the fields `by` are equal, by default all fields of the query
+    and the body. `key` names the header or field with the idempotency key. The result is unknown if an attempt that the
+    server never answered has such a twin, because the server may have carried it out.
 
     Example: ``effects-once: {requests: POST /refunds, by: order}``
     """
@@ -34,7 +36,7 @@ class EffectsOnce(Check):
 
     def __init__(
         self,
-        requests: _Text | tuple[_Text, ...] = ("POST *", "PATCH *"),
+        requests: _Text | tuple[_Text, ...] = _DEFAULT_GLOBS,
         by: _Text | tuple[_Text, ...] = (),
         key: str = "",
         system: str = "",
@@ -42,68 +44,78 @@ class EffectsOnce(Check):
         self._globs = (requests,) if isinstance(requests, str) else requests
         self._by, self._key, self._system = (by,) if isinstance(by, str) else by, key, system
 
+    def amended(self, system: str, rules: EffectRules) -> EffectRules:
+        """Add what the options declare to the rules of a system."""
+        if self._system not in ("", system):
+            return rules
+        writes = tuple(glob for glob in self._globs if glob not in _DEFAULT_GLOBS)
+        keys = tuple((glob, (self._key,)) for glob in self._globs if self._key)
+        return rules._replace(writes=writes + rules.writes, keys=keys + rules.keys)
+
     def conclude(self, record: RunRecord) -> Verdict:
-        selected = list(filter(self._is_selected, record.requests))
-        effects = [request for request in selected if request.was_carried_out]
-        doubt = self._doubt(selected)
-        if not effects and doubt is None:
-            where = self._system or "an external system"
-            return nothing_judged(self.name, f"{where} carried out no {' or '.join(self._globs)}; {_ONLY_EXTERNAL}")
-        first_by_content: dict[tuple[str, ...], ReceivedRequest] = {}
-        for request in effects:
+        systems = {request.system for request in record.requests}
+        rules = {system: self.amended(system, record.effect_rules.get(system, EffectRules())) for system in systems}
+        selected = [request for request in record.requests if self._is_selected(request, rules[request.system])]
+        effects = effects_of(selected, rules)
+        certain = [effect for effect in effects if effect.is_certain]
+        if twins := self._twins(certain):
+            return self._failure(*twins)
+        for request in (effect.request for effect in certain):
             if missing := [name for name in self._by if name not in request.fields]:
                 found = f"{_name_of(request)} has no field {missing[0]!r}, only {', '.join(request.fields) or 'none'}"
                 return Verdict(self.name, "unknown", f"{found}; correct `by`, or narrow `requests`")
-            first = first_by_content.setdefault(self._content_of(request), request)
-            if first is not request and not self._share_key(first, request):
-                return self._failure(first, request)
-        if doubt is not None:
-            return doubt
-        repeats = len(effects) - len(first_by_content)
-        detail = f"{format_count(len(first_by_content), 'effect')}, {format_count(repeats, 'repetition')} with a key"
-        return Verdict(self.name, "pass", detail, work=len(effects))
+        if twins := self._twins(effects):
+            return self._doubt(*twins)
+        carried_out = sum(request.was_carried_out for request in selected)
+        if not carried_out:
+            where = self._system or "an external system"
+            return nothing_judged(self.name, f"{where} carried out no {' or '.join(self._globs)}; {_ONLY_EXTERNAL}")
+        attempts = sum(attempt.was_carried_out for effect in certain for attempt in effect.attempts)
+        detail = (
+            f"{format_count(len(certain), 'effect')}, {format_count(attempts - len(certain), 'repetition')} with a key"
+        )
+        if carried_out > attempts:
+            detail += f", {format_count(carried_out - attempts, 'request')} that may be repeated"
+        return Verdict(self.name, "pass", detail, work=carried_out)
 
-    def _doubt(self, requests: Sequence[ReceivedRequest]) -> Verdict | None:
-        """A server such as uvicorn goes on handling a request whose caller has left, but writes no response."""
-        first_by_content: dict[tuple[str, ...], ReceivedRequest] = {}
-        for request in requests:
-            if not _may_be_carried_out(request) or any(name not in request.fields for name in self._by):
-                continue
-            first = first_by_content.setdefault(self._content_of(request), request)
-            if first is not request and not self._share_key(first, request):
-                detail = (
-                    f"{request.system} got {_name_of(request)} twice without a common idempotency key, and may have "
-                    "carried out an attempt that it never answered; send a key, or read its state in `verify`"
-                )
-                return Verdict(self.name, "unknown", detail, because=(_describe(first), _describe(request)))
+    def _is_selected(self, request: ReceivedRequest, rules: EffectRules) -> bool:
+        globs = self._globs + rules.writes if self._globs == _DEFAULT_GLOBS else self._globs
+        is_selected = self._system in ("", request.system) and matches(request, globs)
+        return is_selected and may_be_carried_out(request) and not asks_a_model(request)
+
+    def _twins(self, effects: Sequence[Effect]) -> tuple[Effect, Effect] | None:
+        first_by_content: dict[tuple[str, ...], Effect] = {}
+        for effect in effects:
+            if all(name in effect.request.fields for name in self._by):
+                first = first_by_content.setdefault(self._content_of(effect), effect)
+                if first is not effect:
+                    return first, effect
         return None
 
-    def _share_key(self, first: ReceivedRequest, second: ReceivedRequest) -> bool:
-        return bool(self._key_of(first)) and self._key_of(first) == self._key_of(second)
-
-    def _is_selected(self, request: ReceivedRequest) -> bool:
-        """The copy that a fault makes is not the caller's doing."""
-        if request.fault == "copy" or request.tokens:
-            return False
-        is_selected = any(fnmatchcase(f"{request.method} {request.path}", glob) for glob in self._globs)
-        return is_selected and self._system in ("", request.system)
-
-    def _content_of(self, request: ReceivedRequest) -> tuple[str, ...]:
+    def _content_of(self, effect: Effect) -> tuple[str, ...]:
+        """A declared key is no content, so that a retry with a new key is recognised."""
+        request = effect.request
         fields = request.fields
-        chosen = {name: fields[name] for name in self._by or fields if name != self._key}
+        key_name = effect.key.name if effect.key and not effect.key.is_guess else self._key
+        chosen = {name: fields[name] for name in self._by or fields if name != key_name}
         other_body = "" if self._by or request.body_fields else request.body.decode("latin-1")
         return request.system, request.method, request.path, json.dumps(chosen, sort_keys=True), other_body
 
-    def _key_of(self, request: ReceivedRequest) -> str:
-        return str(request.fields.get(self._key) or "") if self._key else request.idempotency_key
+    def _doubt(self, first: Effect, second: Effect) -> Verdict:
+        request = second.request
+        detail = (
+            f"{request.system} got {_name_of(request)} twice without a common idempotency key, and may have "
+            "carried out an attempt that it never answered; send a key, or read its state in `verify`"
+        )
+        return Verdict(self.name, "unknown", detail, because=(_describe(first.request), _describe(request)))
 
-    def _failure(self, first: ReceivedRequest, second: ReceivedRequest) -> Verdict:
-        has_keys = self._key_of(first) or self._key_of(second)
-        why = "with different idempotency keys" if has_keys else "without an idempotency key"
+    def _failure(self, first: Effect, second: Effect) -> Verdict:
+        request = second.request
+        why = "with different idempotency keys" if first.key or second.key else "without an idempotency key"
         return Verdict(
-            self.name, "fail", f"{second.system} carried out {_name_of(second)} twice, {why}", at_ns=second.at_ns,
-            because=tuple(map(_describe, (first, second))), variant=why.replace(" ", "-"),
-            identity=f"{second.system} {why}",
+            self.name, "fail", f"{request.system} carried out {_name_of(request)} twice, {why}", at_ns=request.at_ns,
+            because=(_describe(first.request), _describe(request), advice_on(first.request, request)),
+            variant=why.replace(" ", "-"), identity=f"{request.system} {why}",
         )  # fmt: skip
 
 
@@ -149,14 +161,6 @@ class TokenBudget(Check):
         return Verdict(self.name, "fail", detail, at_ns=exceeded_at_ns, because=because, variant="over-budget")
 
 
-def _may_be_carried_out(request: ReceivedRequest) -> bool:
-    """A record gets its body only when all of it has arrived."""
-    if request.status is not None or request.fault == "refused":
-        return request.was_carried_out
-    announces_body = "transfer-encoding" in request.headers or int(request.headers.get("content-length", 0)) > 0
-    return bool(request.body) or not announces_body
-
-
 def _of_costliest_prompt(requests: Sequence[ReceivedRequest]) -> list[ReceivedRequest]:
     by_body: Counter[bytes] = Counter()
     for request in requests:
@@ -170,7 +174,7 @@ def _name_of(request: ReceivedRequest) -> str:
 
 
 def _describe(request: ReceivedRequest) -> str:
-    body = "" if request.tokens else " ".join(request.body[:_TEXT_MAX].decode(errors="replace").split())
+    body = "" if request.tokens else as_text(request.body[:_TEXT_MAX])
     sent = " ".join(filter(None, (request.method, request.target[:_TEXT_MAX], body)))
     outcome = f"{request.returned_status or 'no answer'}" + (f" ({request.fault})" if request.fault else "")
     return f"at {format_ns(request.at_ns)} {request.caller} sent {sent}: {outcome}"

@@ -19,6 +19,7 @@ date: {date} # when the nodes boot, so that a certificate made today is valid
 duration: 20s
 settle: 5s
 compose: {compose}
+network: {{http2: decoded}} # random `http` faults also hit gRPC
 """
 _WITH_CLIENT = """systems:{others}
   {service}: {{parameters: {{client: "{name}_client:Client"}}}}

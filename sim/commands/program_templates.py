@@ -63,6 +63,7 @@ systems:
   main: {model: program, parameters: {main: "NAME:main", client: "NAME:Client"}}
 network:
   latency: {lognormal: {median: 1ms, p99: 8ms}}
+  http2: decoded # random `http` faults also hit gRPC
 workload: {clients: 3, rate: 20/s, keys: 2, mix: {get: 1, put: 1}}
 nemesis: auto
 checks: [linearizable]

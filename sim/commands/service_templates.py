@@ -90,6 +90,7 @@ systems:
 workload: {system: web, clients: 2, rate: 6/s, mix: {checkout: 3, stock: 1}}
 faults:
   - {after: {output: reserving}, times: 5, kill: {nodes: web/n1, process: worker}}
+network: {http2: decoded} # random `http` faults also hit gRPC
 nemesis: auto # each seed adds its own crashes, partitions, and faults of links, clocks and disks
 checks:
   - never-prints: PANIC

@@ -16,6 +16,7 @@ from sim.scenario.deployment import (
     server_names,
     servers_for_faults,
 )
+from sim.scenario.effects import effect_rules
 from sim.scenario.folders import folders_near, local_or_bundled
 from sim.scenario.roles import decrypts_https, roles_of
 from sim.scenario.schema import NetworkEntry, Scenario
@@ -199,6 +200,8 @@ def _world_setting(scenario: Scenario, keep_trace: bool | range, is_reseedable: 
             shuffles_lookups=scenario.lookups == "shuffled",
             has_tests=scenario.tests is not None,
             decrypts_https=decrypts_https(scenario),
+            http2=scenario.network.http2,
+            effects=effect_rules(scenario),
             external_systems=tuple(name for name, role in roles_of(scenario).items() if role == "external"),
             costs={
                 name: Cost(cost.start, cost.request, cost.chunk, cost.path)

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, SupportsIndex
 
 from sim.checks.assumptions import BrokenAssumption
 from sim.checks.check import RunRecord
+from sim.checks.effects import guesses_about
 from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import NO_CLIENTS, Verdict
@@ -35,6 +36,7 @@ from sim.execution.storms import StormWatch
 from sim.model import describe_user_error
 from sim.scenario.choices import format_choices, with_seed_choices
 from sim.scenario.deployment import driver_name, recorded_workload
+from sim.scenario.effects import counts_effects
 from sim.scenario.fault_injector import FaultInjector, Fired
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
@@ -417,6 +419,8 @@ class Running:
         exposure = self._exposure()
         inconclusive, is_untested = self._why_inconclusive(limit_message, history, verdicts, exposure)
         warnings = [*self._refusals.notes(), *world.notes.items(), *((note, note) for note in self._loaded.notes)]
+        if counts_effects(self.scenario):
+            warnings += {note: note for note in guesses_about(world.received, world.setting.programs.effects)}.items()
         warnings += assumptions
         unhelpful = [*self._never_acted_notes(), *(note for bound in self._checks for note in bound.check.run_notes)]
         unhelpful += (*self._idle_option_notes(), *usage_notes(scenario, self._deployments, history))
@@ -547,6 +551,7 @@ class Running:
             kinds=self.world.kinds_emitted,
             printed=self.world.printed,
             requests=self.world.received,
+            effect_rules=self.world.setting.programs.effects,
             has_lossy_network=bool(network.loss or network.corrupt or network.missing),
             clock_error_ns_max=abs(clock.offset) + abs(clock.drift) * self.world.now // MILLION,
         )

@@ -7,6 +7,7 @@ its file calls. `{request: COMMIT}` awaits a request that a real program sends, 
 
 from collections.abc import Callable, Mapping
 from fnmatch import fnmatchcase
+from functools import partial
 from typing import TYPE_CHECKING, Annotated, Self, TypeVar, get_args
 
 from pydantic import PlainSerializer, PlainValidator, WithJsonSchema
@@ -21,12 +22,12 @@ from sim.world.streams import Stream
 from sim.world.world import World
 
 if TYPE_CHECKING:
-    from sim.steps.watcher import Step
+    from sim.steps.step import Step
 
 _RANDOM_SELECTORS = ("minority", "majority", "others")
 _CALLS = (*get_args(CallName), "any")
 _CALL_KEYS = ("call", "file", "nth", "node", "from")
-_STEP_KEYS = ("to", "nth", "node", "from")
+_STEP_KEYS = ("protocol", "to", "nth", "node", "from")
 
 
 class Awaited(str):
@@ -68,9 +69,10 @@ class AwaitedStep(AwaitedCount):
 
     kind = "request"
     to: tuple[str, ...] = ()
+    protocol = ""
 
     def matches(self, step: "Step") -> bool:
-        return step.kind == self.kind and step.name.startswith(self)
+        return step.kind == self.kind and step.name.startswith(self) and self.protocol in ("", step.protocol)
 
     @property
     def why_missed(self) -> str:
@@ -138,7 +140,17 @@ def _parse_step(value: Mapping[str, object], kind: str) -> AwaitedStep:
     awaited = _parse_count(AwaitedStep, name, value)
     awaited.kind = kind
     awaited.to = _fixed_nodes(value["to"]) if "to" in value else ()
+    awaited.protocol = _protocol_named(value["protocol"]) if "protocol" in value else ""
     return awaited
+
+
+def _protocol_named(name: object) -> str:
+    from sim.wire.conversation import PROTOCOLS  # most runs need no decoders
+
+    for protocol in PROTOCOLS:
+        if protocol.lower() == str(name).lower():
+            return protocol
+    raise ValueError(f"protocol: expected one of {', '.join(PROTOCOLS)}, found {name!r}")
 
 
 def _parse_count(kind: type[CountT], name: str, value: Mapping[str, object]) -> CountT:
@@ -172,7 +184,8 @@ def dump_awaited(event: str) -> object:
         return {"call": str(event), "file": event.file, "nth": event.nth, **node, **start}
     if isinstance(event, AwaitedStep):
         to = {"to": event.to[0] if len(event.to) == 1 else list(event.to)} if event.to else {}
-        return {event.kind: str(event), "nth": event.nth, **node, **to, **start}
+        protocol = {"protocol": event.protocol} if event.protocol else {}
+        return {event.kind: str(event), **protocol, "nth": event.nth, **node, **to, **start}
     return {"event": str(event), **node} if nodes else str(event)
 
 
@@ -193,23 +206,33 @@ def on_each_call(world: World, awaited: AwaitedCall, roster: Roster, callback: C
 
 
 def on_each_step(world: World, awaited: AwaitedStep, roster: Roster, callback: Callable[["Step"], None]) -> None:
-    """Call `callback` with the awaited request or reply. All selected nodes share one count."""
+    """Call `callback` with the awaited request or reply. All selected nodes share one count.
+
+    A trigger without a `protocol` may have been saved by release 0.4.0, which named many steps by their raw bytes. Once
+    it has matched such a name, it counts only those.
+    """
     from sim.steps.watcher import watcher_of  # most runs need no decoders
 
-    count = 0
+    counts = {True: 0, False: 0}  # by whether the names are the former ones
+    uses_former_names = False
 
     def is_among(node: str, selector: tuple[str, ...]) -> bool:
         return not selector or node in resolve(selector, roster, Stream(0))
 
-    def observe(step: "Step") -> None:
-        nonlocal count
-        is_due = awaited.matches(step) and world.now - world.origin >= awaited.from_ns
-        if is_due and is_among(step.node, awaited.nodes) and is_among(step.peer, awaited.to):
-            count += 1
-            if count % awaited.nth == 0:
+    def observe(step: "Step", *, is_former: bool) -> None:
+        nonlocal uses_former_names
+        if not (awaited.matches(step) and is_among(step.node, awaited.nodes) and is_among(step.peer, awaited.to)):
+            return
+        uses_former_names |= is_former
+        if is_former == uses_former_names and world.now - world.origin >= awaited.from_ns:
+            counts[is_former] += 1
+            if counts[is_former] % awaited.nth == 0:
                 callback(step)
 
-    watcher_of(world).listeners.append(observe)
+    watcher = watcher_of(world)
+    watcher.listeners.append(partial(observe, is_former=False))
+    if not awaited.protocol:
+        watcher.former_listeners.append(partial(observe, is_former=True))
 
 
 def on_each_event(world: World, event: str, roster: Roster, callback: Callable[[], None]) -> None:
@@ -247,6 +270,7 @@ def defining_package(kind: type[Event]) -> str:
 
 _NODE_SCHEMA = {"anyOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]}
 _COUNT_SCHEMA = {"nth": {"type": "integer", "minimum": 1}, "from": {"type": "string"}}
+_STEP_SCHEMA = {"protocol": {"type": "string"}, "to": _NODE_SCHEMA, **_COUNT_SCHEMA}
 _CALL_SCHEMA = {"call": {"enum": list(_CALLS)}, "file": {"type": "string"}, **_COUNT_SCHEMA}
 
 AwaitedField = Annotated[
@@ -268,8 +292,8 @@ AwaitedField = Annotated[
                         ({"event": {"type": "string"}}, ["event", "node"]),
                         ({"output": {"type": "string"}}, ["output"]),
                         (_CALL_SCHEMA, ["call"]),
-                        ({"request": {"type": "string"}, "to": _NODE_SCHEMA, **_COUNT_SCHEMA}, ["request"]),
-                        ({"reply": {"type": "string"}, "to": _NODE_SCHEMA, **_COUNT_SCHEMA}, ["reply"]),
+                        ({"request": {"type": "string"}, **_STEP_SCHEMA}, ["request"]),
+                        ({"reply": {"type": "string"}, **_STEP_SCHEMA}, ["reply"]),
                     )
                 ),
             ]

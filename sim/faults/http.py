@@ -32,11 +32,13 @@ VARIANTS: Final[dict[str, YamlOptions]] = {
 The clients of a workload get only what they cannot mistake for an answer. They are the judges of the system, and were
 not written for a status or a short stream that it never sends.
 """
+CHUNKS_BEFORE_FAULT: Final = 2  # the first event of a model's stream has no text yet
 
 
 class _Gateway(Protocol):
     faults: list["ActiveHttpFault"]
     callers: set[str]
+    late_callers: set[str]
 
 
 class _Machine(Protocol):
@@ -55,9 +57,9 @@ PathGlob = Annotated[str, AfterValidator(_path_glob)]
 
 
 class Http(Fault):
-    """Act as a faulty gateway in front of real servers of HTTP/1.1, including `https` stubs.
+    """Act as a faulty gateway in front of real servers of HTTP or gRPC, including `https` stubs.
 
-    It takes one of `status`, `duplicate`, `stall` and `cut`. After an error or a cut, the connection closes.
+    It takes one of `status`, `duplicate`, `stall` and `cut`. After an error or a cut, an HTTP/1 connection closes.
     """
 
     verb: ClassVar[str] = "http"
@@ -81,7 +83,7 @@ class Http(Fault):
     """
     status: Annotated[int, Field(strict=True, ge=400, le=599)] | None = None
     """Respond with this error status. A request to the OpenAI or Anthropic API gets that provider's error body and
-    headers.
+    headers. A gRPC call gets UNAVAILABLE for 502 and 503, DEADLINE_EXCEEDED for 504, and RESOURCE_EXHAUSTED for 429.
     """
     handled: StrictBool = False
     """With `status`: the server handles the request first, and the error replaces its response."""
@@ -150,6 +152,10 @@ class Http(Fault):
         }
         callers = resolve(self.from_ or (), context.roster, context.stream.child("from")) if self.from_ else world.nodes
         serving = [name for name, machine in machines.items() if not machine.gateway.callers.isdisjoint(callers)]
+        http2 = world.setting.programs.http2
+        reaches_http2 = http2 == "decoded" or (http2 is None and not context.id.startswith("nemesis-"))
+        if http2 == "decoded" or (reaches_http2 and not serving):  # otherwise earlier seeds would get other targets
+            serving = [name for name in machines if name in serving or machines[name].gateway.late_callers & {*callers}]
         selector = self.nodes
         if context.connection_id is not None and is_random_or_role_based(selector):
             selector = _server_of(context.connection_id, machines) or selector
@@ -160,7 +166,7 @@ class Http(Fault):
         context.action_counts["http"] = 0
         connection_id = context.connection_id if self.count == 1 else None
         active = ActiveHttpFault(
-            self, context.id, frozenset(callers), connection_id, context.action_counts, context.acted_on
+            self, context.id, frozenset(callers), connection_id, context.action_counts, context.acted_on, reaches_http2
         )
         context.effect, context.impact = self._describe(), Impact(self._effects())
         gateways = [machines[name].gateway for name in context.targets]
@@ -200,6 +206,7 @@ class ActiveHttpFault:
     connection_id: int | None
     action_counts: dict[str, int]
     acted_on: set[str]
+    reaches_http2: bool
     on_heal: list[Callable[[], None]] = field(default_factory=list)
 
     def selects(self, caller: str, connection_id: int, method: str, path: str) -> bool:

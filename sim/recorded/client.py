@@ -30,6 +30,14 @@ class RequestsJudged(Event):
     """For a failure, the number of the trace record at which its request ended."""
 
 
+class Advised(Event):
+    """What the user can do if a check's failure is harmless. It is no part of the fingerprint."""
+
+    traced: ClassVar[bool] = False
+    check: str
+    lines: tuple[str, ...]
+
+
 class RecordedClient(PythonNode):
     """Runs one job at a time. `on_boot` is called at each start of the node, and `kinds` are those of the stores."""
 
@@ -84,6 +92,12 @@ class RequestCheck(Check):
     def __init__(self, name: str) -> None:
         self.name = name
         self._judged: Emitted[RequestsJudged] | None = None
+        self._advice: tuple[str, ...] = ()
+
+    @sees(Advised)
+    def on_advised(self, emitted: Emitted[Advised]) -> None:
+        if emitted.event.check == self.name:
+            self._advice = emitted.event.lines
 
     @sees(RequestsJudged)
     def on_judged(self, emitted: Emitted[RequestsJudged]) -> None:
@@ -99,7 +113,7 @@ class RequestCheck(Check):
         event = self._judged.event
         if event.status == "fail":
             return Verdict(
-                self.name, "fail", event.detail, at_ns=self._judged.t_ns, because=event.because,
+                self.name, "fail", event.detail, at_ns=self._judged.t_ns, because=event.because + self._advice,
                 evidence=(event.record,), variant=event.variant,
             )  # fmt: skip
         if event.status == "idle":

@@ -1,51 +1,47 @@
-"""Counts the effects that recorded requests have on external systems."""
+"""The effects that a replay has had on external systems, by name. `sim/checks/effects.py` decides what counts."""
 
-import re
 from collections import Counter
+from collections.abc import Iterator
 
+from sim.checks.effects import Effect, advice_on, effects_of
+from sim.programs.machine.machine import Machine
 from sim.recorded.driver import note
-from sim.scenario.roles import roles_of
-from sim.scenario.schema import Scenario
-from sim.steps.watcher import Step, watcher_of
 from sim.world.world import World
-
-_ONLY_READS = re.compile(
-    r"(?i)/_?(token|login|introspect|search|query|validate|embed|embeddings|completions|responses|rerank)/?$"
-)
-"""Paths that take a POST, but to which a client may safely repeat it."""
 
 
 class ExternalEffects:
-    """It must exist before the first request is sent."""
+    """Counts from the moment of its creation. An effect's name is `SYSTEM: METHOD PATH`."""
 
-    def __init__(self, world: World, scenario: Scenario) -> None:
+    def __init__(self, world: World) -> None:
         self._world = world
-        self._roles = roles_of(scenario)
-        self._effects: Counter[str] = Counter()
-        self._keyed_effects: set[tuple[str, str]] = set()
-        if "external" in self._roles.values():
-            watcher_of(world).listeners.append(self._on_step)
+        self._setting = world.setting.programs
+        self._first = len(world.received)
 
     def counts(self) -> Counter[str]:
-        """Return how often each request has been carried out so far, by `SYSTEM: METHOD PATH`."""
-        return Counter(self._effects)
+        """Count the effects that their systems have confirmed."""
+        self._note_unrecorded_traffic()
+        return Counter(_name_of(effect) for effect in self._effects() if effect.is_certain)
 
-    def _on_step(self, step: Step) -> None:
-        """Count the changes that external systems confirm. A repetition with an idempotency key changes nothing."""
-        system, request = self._world.nodes[step.node].system, step.request
-        if step.kind != "reply" or self._roles.get(system) != "external":
-            return
-        if step.protocol != "HTTP":
-            note(
-                self._world,
-                f"effects in {system}",
-                f"no-double-effect does not count requests to {system}: they are not plain HTTP",
-            )
-        elif request is not None and request.name.startswith(("POST", "PATCH")) and step.outcome < "300":
-            name = f"{system}: {request.name}"
-            if _ONLY_READS.search(request.name):
-                note(self._world, f"effect {name}", f"no-double-effect takes {request.name} of {system} for a read")
-            elif (name, request.idempotency_key) not in self._keyed_effects:
-                self._effects[name] += 1
-            if request.idempotency_key:
-                self._keyed_effects.add((name, request.idempotency_key))
+    def possible_counts(self) -> Counter[str]:
+        """Also count the requests that have arrived, but were never answered."""
+        return Counter(map(_name_of, self._effects()))
+
+    def advice(self, name: str) -> str:
+        """Say how to declare that the repetition of an effect is harmless."""
+        *_, earlier, last = (effect.request for effect in self._effects() if _name_of(effect) == name)
+        return advice_on(earlier, last)
+
+    def _effects(self) -> Iterator[Effect]:
+        effects = effects_of(self._world.received[self._first :], self._setting.effects)
+        return (effect for effect in effects if effect.request.system in self._setting.external_systems)
+
+    def _note_unrecorded_traffic(self) -> None:
+        for node in self._world.nodes.values():
+            is_external = node.system in self._setting.external_systems
+            if is_external and isinstance(node.machine, Machine) and node.machine.gateway.has_unrecorded_traffic:
+                text = f"no-double-effect counts only plain HTTP and gRPC, but {node.system} also gets other requests"
+                note(self._world, f"effects in {node.system}", text)
+
+
+def _name_of(effect: Effect) -> str:
+    return f"{effect.request.system}: {effect.request.message.name}"

@@ -185,8 +185,8 @@ class Baseline:
         lines = (line for name in names for line in _describe(name, before[name], after[name], found[name]))
         return Difference(variant, request, tuple(lines))
 
-    def doubled_effects(self, effects: Counter[str], sent: int) -> Iterator[str]:
-        """Yield a line for each request that an external system has carried out more often than without faults."""
+    def doubled_effects(self, effects: Counter[str], sent: int) -> Iterator[tuple[str, str]]:
+        """Yield the name and a description of each effect that has occurred more often than without faults."""
         for name, count in effects.items():
             usual = {one.effects[sent][name] for one in self.observations}
             if (
@@ -194,7 +194,7 @@ class Baseline:
                 and count > (expected := usual.pop()) > 0
                 and not self._is_ignored(name.replace(": ", "."), is_table=False)
             ):
-                yield f"{name} was carried out {count} times, and without faults {format_count(expected, 'time')}"
+                yield name, f"{name} was carried out {count} times, and without faults {format_count(expected, 'time')}"
 
 
 def _presence(cell: str) -> str:

@@ -12,7 +12,7 @@ from typing import Any
 from sim.model import System
 from sim.programs.python.child.clients.rows import Tables
 from sim.programs.supervised import Supervised
-from sim.recorded.client import RecordedClient, RequestsJudged
+from sim.recorded.client import Advised, RecordedClient, RequestsJudged
 from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Procedure, note
 from sim.recorded.files import Recording, Reply, Request, read_recording
 from sim.recorded.footprints import Baseline, Difference
@@ -186,8 +186,16 @@ class Judge(Replay):
     def _judge_effects(self, baseline: Baseline, sent: int) -> None:
         name = self.requests[sent - 1].name
         effects = self._effects.counts()
-        if doubled := list(baseline.doubled_effects(effects, sent)):
-            self._conclude(_NO_DOUBLE_EFFECT, "fail", f"{name} takes effect twice", f"{name}: external", doubled)
+        if doubled := dict(baseline.doubled_effects(effects, sent)):
+            lines = list(doubled.values())
+            self._conclude(_NO_DOUBLE_EFFECT, "fail", f"{name} takes effect twice", f"{name}: external", lines)
+            self._world.record_event(self._node, Advised(_NO_DOUBLE_EFFECT, tuple(map(self._effects.advice, doubled))))
+        elif unanswered := dict(baseline.doubled_effects(self._effects.possible_counts(), sent)):
+            detail = (
+                f"{next(iter(unanswered))} arrived again without an idempotency key, and an attempt that was never "
+                "answered may have taken effect too; send a key"
+            )
+            self._conclude(_NO_DOUBLE_EFFECT, "unknown", detail)
         elif effects or baseline.changed_by(sent):
             self._conclude(_NO_DOUBLE_EFFECT, "pass", "no effect occurred more often than without faults")
         else:

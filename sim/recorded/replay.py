@@ -70,7 +70,7 @@ class Replay(ABC):
     def start(self) -> None:
         """A restart of the client's node does not start the replay again."""
         if not self._driver.has_started:
-            self._effects = ExternalEffects(self._world, self._scenario)
+            self._effects = ExternalEffects(self._world)
             self._driver.start(FIRST_REQUEST_NS)
 
     def __iter__(self) -> "Replay":

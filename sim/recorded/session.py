@@ -17,7 +17,7 @@ from hashlib import blake2b
 from urllib.parse import quote, urlsplit, urlunsplit
 
 from sim.recorded.files import VARIABLE, Reply, Request
-from sim.steps.names import path_pattern
+from sim.wire.names import path_pattern
 
 _LONG = 8
 _NOT_REPLAYED = (

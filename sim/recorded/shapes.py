@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 
 from sim.recorded.files import Reply
 from sim.recorded.session import json_of
-from sim.steps.names import path_pattern
+from sim.wire.names import path_pattern
 
 Shape = frozenset[str]
 

@@ -67,6 +67,19 @@ class CostEntry(Section):
     """The costs apply only to requests whose path matches this glob."""
 
 
+class EffectsEntry(Section):
+    """How `effects-once` and `no-double-effect` count the requests to an external system, in place of their guesses."""
+
+    key: Names | None = None
+    """The headers or fields that the system honours as idempotency keys. With ``[]``, it honours none. A field of a
+    gRPC message is named by its number, in quotes.
+    """
+    reads: Names = ()
+    """The requests that may be repeated without a key, as globs such as ``POST /rates`` or ``/shop.Prices/*``."""
+    writes: Names = ()
+    """The requests that have an effect each time, even if their method or their name suggests otherwise."""
+
+
 class SystemEntry(Section):
     """One system: a model that runs on one or more servers."""
 
@@ -94,6 +107,8 @@ class SystemEntry(Section):
     """The host names of external HTTPS services that this system replaces as a stub. The names resolve to this system,
     and it gets a certificate for them that all nodes trust.
     """
+    effects: EffectsEntry | None = None
+    """For an external system: its idempotency keys, and which of its requests have an effect."""
     role: SystemRole | None = None
     """The kind of system, which determines the random faults that it gets. By default the role is inferred; see
     ``roles_from``.
@@ -245,6 +260,10 @@ class NetworkEntry(Section):
     """Whether the simulator decrypts the requests to `https` stubs, so that faults, costs and records apply to them.
 
     By default it does so only if the scenario has an `http` fault, or if a stub is external or has a `cost`.
+    """
+    http2: Literal["opaque", "decoded"] | None = None
+    """Whether `http` faults apply to HTTP/2 and gRPC. By default, those under ``faults`` do, but not those that
+    ``nemesis`` draws, so that earlier seeds keep their runs.
     """
 
 

@@ -1,68 +1,109 @@
-"""Turns what real programs write to their TCP connections into named steps, while they run.
+"""Turns what real programs write to their TCP connections into steps, while they run. Watching changes nothing.
 
-One write is at most one step, because no fault can fall between two commands of a pipeline. A step's name has no ids
-or values, so it is the same in every run. Watching changes nothing in a run.
+One write is at most one step, because no fault can fall between two commands of a pipeline.
 """
 
 import re
-from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, field
-from typing import Final, Literal
+from weakref import WeakKeyDictionary, WeakSet
 
-from sim.steps.names import path_pattern, without_ids
-from sim.steps.protocols import MALFORMED, Decoder, Utterance, as_text, decoder_for
-from sim.world.units import format_count
+from sim.steps.step import NAME_MAX, Step
+from sim.wire import opaque
+from sim.wire.conversation import Conversation
+from sim.wire.decoder import KnownNames
+from sim.wire.message import Access, Request
 from sim.world.world import ConnectionEnd, World
 
-StepKind = Literal["request", "reply", "file", "message", "write"]
-"""Real programs have the first three. A model sends a `message`, and completes a `write` to its disk."""
-
-NAME_MAX: Final = 80
-_TEXT_MAX, _HEAD_BYTES_MAX = 400, 4_096
-_WORD = re.compile(rb"(?<![A-Za-z0-9])[A-Za-z_]{3,}(?![A-Za-z0-9])")
-_STATUS_LINE = re.compile(rb"HTTP/1\.\d ([2-5]\d\d)")
-_TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
-_REPEATABLE = re.compile(r"(GET|HEAD|OPTIONS|PUT|DELETE) |.* \([\w-]*idempotency-key: ")
-_EVENT_STREAM = re.compile(rb"(?im)^content-type: *(text/event-stream|application/(x-ndjson|jsonl))")
-_SQL_CHANGE = re.compile(r"(?i)\b(insert\s+into|update|delete\s+from)\s+(?!set\b|of\b|skip\b|nowait\b)[\w.\"]+")
+_TEXT_MAX = 400
+_ACCESS_ORDER = (Access.PREPARE, Access.READ, Access.WRITE, Access.UNDECODED)
+_DECODED_IN_0_4 = re.compile(rb"(?s)[A-Z]+ \S+ HTTP/1\.|\*\d+\r\n\$|\0\0..(\0\x03\0.|\x04\xd2\x16[/0])")
+"""The first writes for which release 0.4.0 had a decoder. Saved findings depend on this, so it never changes."""
 
 
-@dataclass(frozen=True, eq=False)
-class Step:
-    """Something that `node` has just done. A reply has the `name` of its `request`."""
+class _Connection:
+    """Makes the steps of one connection."""
 
-    t_ns: int
-    kind: StepKind
-    node: str
-    name: str
-    peer: str = ""
-    text: str = ""
-    """The step with its values, shortened."""
-    protocol: str = ""
-    connection_id: int = 0
-    request: "Step | None" = None
-    outcome: str = ""
-    """The class of a reply, such as an HTTP status or whether it has rows."""
-    commits: str = ""
-    """For a COMMIT, the first change of its transaction."""
-    idempotency_key: str = ""
-    file: str = ""
-    new_file: str = ""
-    """The new name, in a rename."""
-    traits: set[Literal["repeatable", "streamed"]] = field(default_factory=set)
-    """Of an HTTP request: whether a proxy may repeat it, and, once that is known, whether events or lines answer it."""
+    def __init__(self, world: World, known_names: KnownNames, *, was_decoded: bool) -> None:
+        self.was_decoded = was_decoded
+        self._world = world
+        self._conversation = Conversation(known_names)
+        self._steps: WeakKeyDictionary[Request, Step] = WeakKeyDictionary()
+        self._answered: WeakSet[Step] = WeakSet()
+        self._opaque_name = ""  # that of the client's latest write
 
+    def request(self, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
+        if not (requests := self._conversation.from_client(data)):
+            return None
+        name = "; ".join(dict.fromkeys(request.name for request in requests if not request.is_bracket))
+        name = name or requests[-1].name
+        http = [request.http for request in requests if request.http is not None]
+        step = Step(
+            self._world.now,
+            "request",
+            node,
+            name[:NAME_MAX].rstrip(),
+            peer=end.peer,
+            text="; ".join(request.text[:_TEXT_MAX] for request in requests)[:_TEXT_MAX],
+            name_rest=name[NAME_MAX:],
+            protocol=self._conversation.protocol,
+            connection_id=end.connection_id,
+            access=max((request.access for request in requests), key=_ACCESS_ORDER.index),
+            is_commit=any(request.commits for request in requests),
+            changes=tuple(change for request in requests for change in request.changes if change not in name),
+            http_requests=len(http),
+        )
+        if any(request.is_repeatable for request in http):
+            step.traits.add("repeatable")
+        if any(request.is_grpc for request in http):
+            step.traits.add("grpc")
+        self._steps.update(dict.fromkeys(requests, step))
+        return step
 
-@dataclass
-class _Conversation:
-    """The state of one connection."""
+    def reply(self, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
+        replies = self._conversation.from_server(data)
+        answered = []
+        for reply in replies:
+            if reply.request is None or (asked := self._steps.get(reply.request)) is None:
+                continue
+            if reply.http is not None and reply.http.is_event_stream:
+                asked.traits.add("streamed")
+            if reply.is_step:
+                answered.append(asked)
+        last = next((reply for reply in reversed(replies) if reply.is_step), None)
+        if last is None:
+            return None
+        request = answered[-1] if answered else None
+        access = max((asked.access for asked in answered), key=_ACCESS_ORDER.index, default=Access.WRITE)
+        opens = tuple(asked for asked in dict.fromkeys(answered) if asked not in self._answered)
+        self._answered.update(opens)
+        return Step(
+            self._world.now,
+            "reply",
+            node,
+            request.name if request else last.outcome,
+            peer=end.peer,
+            text=last.text[:_TEXT_MAX],
+            protocol=self._conversation.protocol,
+            connection_id=end.connection_id,
+            request=request,
+            opens=opens,
+            outcome=last.outcome,
+            access=access if self._conversation.decoder else Access.UNDECODED,
+            is_commit=any(asked.is_commit for asked in answered if asked in opens or last.is_last),
+        )
 
-    decoder: Decoder
-    unanswered: deque[Step] = field(default_factory=deque)
-    """A step occurs once for each of its commands."""
-    latest: Step | None = None
-    first_change: str = ""
+    def opaque_step(self, node: str, end: ConnectionEnd, data: bytes) -> Step:
+        """Return the step that a write would be without any decoder."""
+        if end.has_connected:
+            self._opaque_name = opaque.name_of(data)
+        return Step(
+            self._world.now,
+            "request" if end.has_connected else "reply",
+            node,
+            self._opaque_name or opaque.name_of(data),
+            peer=end.peer,
+            connection_id=end.connection_id,
+        )
 
 
 class StepWatcher:
@@ -70,76 +111,39 @@ class StepWatcher:
 
     def __init__(self, world: World) -> None:
         self.listeners: list[Callable[[Step], None]] = []
+        self.former_listeners: list[Callable[[Step], None]] = []
+        """These are called first, and get the steps as release 0.4.0 named them."""
         self._world = world
-        self._conversations: dict[int, _Conversation] = {}
-        self._decrypted: dict[int, _Conversation] = {}
+        self._known_names: KnownNames = {}
+        self._connections: dict[int, _Connection] = {}
+        self._decrypted: dict[int, _Connection] = {}
 
     def __call__(self, node: str, end: ConnectionEnd, data: bytes) -> None:
         if end.peer == node or end.peer not in self._world.nodes or not data:
             return
         setting = self._world.setting.programs
         is_to_stub = setting.decrypts_https and self._world.nodes[end.peer].system in setting.https
-        is_hello = is_to_stub and data.startswith(b"\x16\x03") and end.connection_id not in self._conversations
+        is_hello = is_to_stub and data.startswith(b"\x16\x03") and end.connection_id not in self._connections
         if not is_hello and end.connection_id not in self._world.decrypted_connections:
-            self._observe(self._conversations, node, end, data)
+            self._observe(self._connections, node, end, data)
 
     def on_plain_text(self, node: str, end: ConnectionEnd, data: bytes) -> None:
         """Take the place of the writes to a connection that the gateway of an `https` stub decrypts."""
         self._observe(self._decrypted, node, end, data)
 
-    def _observe(self, conversations: dict[int, _Conversation], node: str, end: ConnectionEnd, data: bytes) -> None:
-        conversation = conversations.get(end.connection_id)
-        if conversation is None:
-            decoder = decoder_for(data) if end.has_connected else Decoder()
-            conversation = conversations[end.connection_id] = _Conversation(decoder)
-        step = (self._request if end.has_connected else self._reply)(conversation, node, end, data)
+    def _observe(self, connections: dict[int, _Connection], node: str, end: ConnectionEnd, data: bytes) -> None:
+        if end.connection_id not in connections:
+            was_decoded = end.has_connected and _DECODED_IN_0_4.match(data) is not None
+            connections[end.connection_id] = _Connection(self._world, self._known_names, was_decoded=was_decoded)
+        connection = connections[end.connection_id]
+        step = connection.request(node, end, data) if end.has_connected else connection.reply(node, end, data)
+        former = step if connection.was_decoded else connection.opaque_step(node, end, data)
+        if former is not None:
+            for listener in self.former_listeners:
+                listener(former)
         if step is not None:
             for listener in self.listeners:
                 listener(step)
-
-    def _request(self, conversation: _Conversation, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
-        if not (commands := _decode(conversation, data, is_request=True)):
-            return None
-        protocol = _protocol_of(conversation, data)
-        names = [_name_of(command, protocol, data) for command in commands]
-        name = "; ".join(dict.fromkeys(name for name in names if name not in ("MULTI", "EXEC"))) or names[-1]
-        text, commits = "; ".join(command.text for command in commands)[:_TEXT_MAX], ""
-        if protocol == "PostgreSQL":
-            if name.upper().startswith(("COMMIT", "ROLLBACK", "BEGIN")):
-                commits = conversation.first_change if name.upper().startswith("COMMIT") else ""
-                conversation.first_change = ""
-            elif not conversation.first_change and (change := _SQL_CHANGE.search(name)):
-                conversation.first_change = change[0]
-        conversation.latest = step = Step(
-            self._world.now, "request", node, name[:NAME_MAX].rstrip(), peer=end.peer, text=text, protocol=protocol,
-            connection_id=end.connection_id, commits=commits, idempotency_key=commands[0].idempotency_key,
-        )  # fmt: skip
-        if protocol == "HTTP" and _REPEATABLE.match(commands[0].text):
-            step.traits.add("repeatable")
-        conversation.unanswered.extend(step for command in commands if command.kind)
-        return step
-
-    def _reply(self, conversation: _Conversation, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
-        if conversation.decoder.protocol == "HTTP":  # a body may end only with its connection, so the head is the step
-            status = _STATUS_LINE.match(data)
-            if conversation.latest is not None and _EVENT_STREAM.search(data, 0, _HEAD_BYTES_MAX):
-                conversation.latest.traits.add("streamed")
-            replies = [Utterance(status[1].decode())] if status else []
-        else:
-            replies = _decode(conversation, data, is_request=False)
-        if not replies:
-            return None
-        protocol = _protocol_of(conversation, data)
-        request = conversation.latest if conversation.decoder.protocol == Decoder.protocol else None
-        for reply in replies:
-            if conversation.unanswered and not reply.is_push:
-                request = conversation.unanswered.popleft()
-        outcome = _outcome_of(replies[-1], protocol, data)
-        return Step(
-            self._world.now, "reply", node, request.name if request else outcome, peer=end.peer,
-            text=replies[-1].text[:_TEXT_MAX], protocol=protocol, connection_id=end.connection_id, request=request,
-            outcome=outcome,
-        )  # fmt: skip
 
 
 def watcher_of(world: World) -> StepWatcher:
@@ -149,45 +153,3 @@ def watcher_of(world: World) -> StepWatcher:
         world.write_observers.append(watcher := StepWatcher(world))
         world.plain_text_observers.append(watcher.on_plain_text)
     return watcher
-
-
-def _decode(conversation: _Conversation, data: bytes, *, is_request: bool) -> list[Utterance]:
-    """From the first bytes that do not fit the protocol, go on as with an unknown protocol."""
-    decoder = conversation.decoder
-    if decoder.protocol != Decoder.protocol:
-        try:
-            return list(decoder.requests(data) if is_request else decoder.replies(data))
-        except MALFORMED:
-            conversation.decoder = Decoder()
-            conversation.unanswered.clear()
-    return [Utterance(as_text(data[:_TEXT_MAX]))]
-
-
-def _protocol_of(conversation: _Conversation, data: bytes) -> str:
-    protocol = conversation.decoder.protocol
-    return "TLS" if protocol == Decoder.protocol and _TLS_RECORD.match(data) else protocol
-
-
-def _name_of(command: Utterance, protocol: str, data: bytes) -> str:
-    if protocol == "Redis" and not command.kind.startswith("EVAL"):
-        return without_ids(" ".join(command.text.split()[:2]))
-    if protocol == "HTTP":  # `kind` would hide the version in /v1/feeds
-        method, _, path = " ".join(command.text.split()[:2]).partition(" ")
-        return f"{method} {path_pattern(path)}"
-    return command.kind or _first_words(protocol, data)
-
-
-def _outcome_of(reply: Utterance, protocol: str, data: bytes) -> str:
-    if protocol == "HTTP":
-        return reply.text
-    if protocol == "PostgreSQL":
-        return re.sub(r"\b[1-9]\d*\b", "N", re.split(r" \(|:", reply.text)[0])
-    if protocol == "Redis":
-        return reply.text if reply.text in ("nil", "[]", "0", "OK") else "data"
-    return _first_words(protocol, data)
-
-
-def _first_words(protocol: str, data: bytes) -> str:
-    """Name a message of an unknown protocol. Without readable words, only its size tells it from others."""
-    words = [] if protocol == "TLS" else _WORD.findall(data[:80])[:3]
-    return b" ".join(words).decode() or format_count(len(data), "byte")

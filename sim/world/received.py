@@ -1,8 +1,8 @@
 """The record of an HTTP request that an external system has received. Checks, `verify` and notebooks read these."""
 
-import json
 from typing import Any, NamedTuple
-from urllib.parse import parse_qs
+
+from sim.wire.http import HttpRequest
 
 
 class ReceivedRequest(NamedTuple):
@@ -35,25 +35,24 @@ class ReceivedRequest(NamedTuple):
         return self.target.partition("?")[0]
 
     @property
+    def message(self) -> HttpRequest:
+        return HttpRequest(self.headers, body=bytearray(self.body), method=self.method, target=self.target)
+
+    @property
     def fields(self) -> dict[str, Any]:
         """The values of the query and of the body."""
-        return _form_fields(self.target.partition("?")[2]) | self.body_fields
+        return self.message.fields
 
     @property
     def body_fields(self) -> dict[str, Any]:
-        """The values of a body that is a JSON object or a form."""
-        if "x-www-form-urlencoded" in self.headers.get("content-type", "") and not self.body.startswith(b"{"):
-            return _form_fields(self.body.decode("latin-1"))
-        try:
-            value = json.loads(self.body)
-        except (ValueError, RecursionError):
-            return {}
-        return value if isinstance(value, dict) else {}
+        """The values of a body that is a JSON object, a form or a gRPC message."""
+        return self.message.body_fields
 
     @property
     def idempotency_key(self) -> str:
-        """The value of a header such as `Idempotency-Key`, or ""."""
-        return next((value for name, value in self.headers.items() if "idempotency" in name), "")
+        """The value of a header such as `Idempotency-Key` or of a field such as `idempotency_key`, or ""."""
+        key = self.message.idempotency_key
+        return key.value if key else ""
 
     @property
     def was_carried_out(self) -> bool:
@@ -61,7 +60,10 @@ class ReceivedRequest(NamedTuple):
         return self.status is not None and 200 <= self.status < 300
 
 
-def _form_fields(text: str) -> dict[str, Any]:
-    """A name that occurs several times gets a list."""
-    found = parse_qs(text, keep_blank_values=True)
-    return {name: values[0] if len(values) == 1 else values for name, values in found.items()}
+class EffectRules(NamedTuple):
+    """What a scenario declares about the requests to one system. All requests are given as globs."""
+
+    reads: tuple[str, ...] = ()
+    writes: tuple[str, ...] = ()
+    keys: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    """Requests, each with the names of its idempotency keys. The first entry that matches applies."""

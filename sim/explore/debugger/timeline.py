@@ -24,7 +24,7 @@ from sim.explore.fault_words import with_fault_settings
 from sim.explore.traces.causal_trace import RankedSelection, evidence_records, trigger_of, with_cited_ops
 from sim.explore.traces.lies import with_lies
 from sim.explore.traces.records import TraceRecord, format_payload, records_of, type_names_of
-from sim.explore.traffic.connections import connections_of, with_speech
+from sim.explore.traffic.connections import connections_of, with_message_texts
 from sim.output.suggestions import did_you_mean
 from sim.scenario.loader import LoadedScenario
 from sim.world import trace as codes
@@ -96,7 +96,9 @@ class Timeline:
         records = with_lies(records, world.alterations.entries, names.current)
         self.connections = connections_of(records) if self.programs else []
         records = with_cited_ops(records, self.run.failed if self.run else ())
-        self.records = with_fault_settings(with_speech(records, self.connections), self.run.fired if self.run else ())
+        self.records = with_fault_settings(
+            with_message_texts(records, self.connections), self.run.fired if self.run else ()
+        )
         self._causes = RankedSelection(self.records)
         self.messages = list(self._messages(world))
         self.verdict, self.violation = self.first_violation(check)

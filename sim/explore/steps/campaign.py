@@ -24,7 +24,7 @@ from sim.execution.snapshots import BOOTED
 from sim.explore.case import SeededScenario
 from sim.explore.steps.causes import finding_of, unexplained
 from sim.explore.steps.fault_free import with_faults
-from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, second_restart
+from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, label_of, second_restart
 from sim.explore.steps.journal import Journal
 from sim.explore.steps.listing import BACKGROUND, START, Place, places_of, spread_out
 from sim.explore.steps.rehearsal import rehearse
@@ -44,6 +44,7 @@ from sim.scenario.deployment import (
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.roles import external_servers, roles_of
 from sim.scenario.schema import Scenario
+from sim.wire.message import Access
 from sim.world.units import MS, SECOND, format_count
 
 _RECOVERY_NS = 2 * SECOND
@@ -204,6 +205,7 @@ class _Campaign:
             if planned := [place for place in places if place.planned]:
                 result.rows[name] = planned
         result.untried += self._left_out(recorded)
+        result.notes += self._undecoded()
         if not self._heap:
             why = "none of the chosen faults applies to its steps" if recorded.steps else "the scenario has no steps"
             result.undecided.append(why)
@@ -218,6 +220,10 @@ class _Campaign:
         scenario = self._loaded.scenario
         if len(scenario.faults) > len(self._base.faults) or scenario.nemesis:
             yield "the scenario's own `faults` and `nemesis`"
+        if skipped := sum(place.skipped for place in self.result.places):
+            most = max(self.result.places, key=lambda place: place.skipped)
+            example = f"{most.skipped:,} of {label_of(most.step)} in {most.row}"
+            yield f"{format_count(skipped, 'repetition')} of the steps above, such as {example}"
         writers = {step.node for step in recorded.steps if step.kind == "file"}
         if stores := sorted({self._systems[node] for node in self._stores & writers}):
             yield f"file calls and power cuts of {', '.join(stores)} (`role: store`, without a workload of its own)"
@@ -230,6 +236,12 @@ class _Campaign:
             yield f"the faults {', '.join(others)}"
         if self._test.depth == 1:
             yield "a second fault during the retry or recovery (--depth 2)"
+
+    def _undecoded(self) -> Iterator[str]:
+        steps = (place.step for place in self.result.places if place.step.access is Access.UNDECODED)
+        callees = {(step.protocol, self._systems[step.node if step.kind == "reply" else step.peer]) for step in steps}
+        for protocol, system in sorted(callees):
+            yield f"{protocol} traffic to {system} is not decoded, so each write is a step"
 
     def _add(self, rank: int, position: int, place: Place, faults: tuple[StepFault, ...]) -> None:
         attempt = _Attempt((rank, position, next(self._serials)), place, faults)

@@ -37,7 +37,7 @@ def unexplained(result: StepResult, place: Place, faults: Sequence[str], failure
 
 
 def _name_of(place: Place) -> tuple[str, ...]:
-    return place.step.name, place.step.kind, place.step.commits
+    return place.step.name, place.step.kind, *place.step.changes
 
 
 def _is_safe_between(row: Sequence[Place], place: Place, other: Place, fault: str) -> bool:

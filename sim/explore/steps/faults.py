@@ -4,8 +4,7 @@ To try a new fault, add its name to `RANKS`, and yield it from the method for it
 """
 
 import glob
-import re
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
@@ -15,8 +14,9 @@ from sim.explore.steps.listing import Place
 from sim.explore.steps.trials import Outcome
 from sim.faults.awaited import AwaitedCall, AwaitedStep, dump_awaited
 from sim.faults.http import VARIANTS
-from sim.steps.watcher import Step
-from sim.world.disk.calls import FileCall
+from sim.steps.step import Step
+from sim.wire.http2 import GRPC_CODES, grpc_code_for
+from sim.wire.message import Access
 from sim.world.quantities import show_exact_ns
 from sim.world.units import MS, SECOND, format_ns
 
@@ -26,21 +26,22 @@ RANKS: Final = {
     "error-after-effect": -1, "short-stream": -1, "rate-limit": 2, "duplicate-request": 2, "broken-response": 3,
     "unavailable": 3, "stalled-response": 4,
 }  # fmt: skip
-"""The names for `--faults`. The search tries a fault of a low rank at all steps before it goes on to a higher rank."""
+"""The names for `--faults`. The search tries a fault of a low rank at all steps before it goes on to a higher rank.
+
+Low ranks go to the faults that apply at few steps or find most bugs. High ranks go to those that often repeat the
+result of another fault, as a lost request does that of a crash.
+"""
 FAULTS: Final = tuple(RANKS)
 
 DOWN_NS: Final = 100 * MS
 _FULL_NS = 500 * MS
 _TIMEOUT_NS_MAX = 60 * SECOND
-_CHANGES_NOTHING = re.compile(
-    r"(?i)(select|begin|show|set \w+ ?(=|to)|startup|[hm]?get(all)?|head|ping|hello|client|info|exists|watch|unwatch"
-    r"|type|p?ttl|smembers|sismember|[lz]range\w*|llen|[sz]card|zscore)\b[^;]*;?$"
-)
+_CHANGES_SHOWN = 3
 _LABEL_MAX = 60
 _HTTP_PHRASES = {
-    "rate-limit": "{callee} answers {request} and all others with 429 for 1s",
-    "unavailable": "{callee} answers {request} with 503",
-    "error-after-effect": "{callee} handles {request}, but a gateway answers 502",
+    "rate-limit": "{callee} answers {request} and all others with {status} for 1s",
+    "unavailable": "{callee} answers {request} with {status}",
+    "error-after-effect": "{callee} handles {request}, but a gateway answers {status}",
     "duplicate-request": "{callee} gets {request} twice",
     "stalled-response": "the response of {callee} to {request} stalls halfway",
     "broken-response": "the response of {callee} to {request} breaks halfway",
@@ -62,15 +63,24 @@ class StepFault:
     healed_ns: int
 
     def rank(self, place: Place) -> int:
-        """A fault after a read mostly repeats one after the write before it. A slow read is the exception."""
-        is_read = self.name != "slow-reply" and bool(_CHANGES_NOTHING.match(place.step.name))
-        return RANKS[self.name] + place.is_variant + (3 if is_read else 0)
+        """A fault after a read, or within SQLite, mostly repeats one after the last write. A slow read does not."""
+        step = place.step
+        is_read = self.name != "slow-reply" and step.access is Access.READ
+        is_minor = is_read or (step.is_internal and self.name in ("kill", "power-cut"))
+        return RANKS[self.name] + place.is_variant + (3 if is_minor else 0)
 
 
 def label_of(step: Step) -> str:
-    name = step.text if step.kind in ("file", "write") else step.name
+    name = (step.text if step.kind in ("file", "write") else step.name).replace("`", "")
     short = name if len(name) <= _LABEL_MAX else name[:_LABEL_MAX].rstrip() + "..."
-    return f"`{short}`" + (f" ({step.commits})" if step.commits else "")
+    return f"`{short}`{changes_of(step)}"
+
+
+def changes_of(step: Step) -> str:
+    """Return what follows the name of a commit."""
+    hidden = len(step.changes) - _CHANGES_SHOWN
+    listed = ", ".join(step.changes[:_CHANGES_SHOWN]) + (f" and {hidden} more" if hidden > 0 else "")
+    return f" ({listed})" if listed else ""
 
 
 def second_restart(node: str, at_ns: int) -> StepFault:
@@ -98,6 +108,9 @@ class StepFaults:
         self._recorded, self._starts_ns, self._names = recorded, starts_ns, names
         self._spared = external | frozenset(recorded.clients)
         self._stores, self._client_timeout_ns = stores, client_timeout_ns
+        self._steps_by_node: dict[str, list[Step]] = {}
+        for step in recorded.steps:
+            self._steps_by_node.setdefault(step.node, []).append(step)
         seen = [ns for timeouts in recorded.timeouts.values() for ns in timeouts if ns >= SECOND]
         self._slow_ns = min(seen, default=SECOND) * 3 // 2
 
@@ -133,25 +146,30 @@ class StepFaults:
             yield self._crash("callee-restart", step, callee, "keep", f"restarts after its reply to {label}")
         if callee not in self._spared | self._stores:
             yield self._crash("power-cut", step, callee, "lose-unsynced", f"loses power after its reply to {label}")
-        if request is not None and request.protocol == "HTTP" and callee not in self._stores:
-            yield from self._at_http_exchange(request, step)
+        for asked in step.opens if callee not in self._stores else ():
+            if asked.http_requests:
+                yield from self._at_http_exchange(asked, step)
 
     def _at_http_exchange(self, request: Step, reply: Step) -> Iterator[StepFault]:
         """The servers of one system reach each other without a gateway."""
         caller, callee, is_client = request.node, reply.node, request.node in self._recorded.clients
         if not is_client and caller.rpartition("/")[0] == callee.rpartition("/")[0]:
             return
-        for name, variant in VARIANTS.items():
+        variants = list(VARIANTS.items())
+        if "grpc" in request.traits:  # many clients retry after only one of UNAVAILABLE and DEADLINE_EXCEEDED
+            variants.append(("error-after-effect", VARIANTS["error-after-effect"] | {"status": 504}))
+        for name, variant in variants:
             if (is_client and "from" in variant) or (name in _HTTP_NEEDS and _HTTP_NEEDS[name] not in request.traits):
                 continue
             options = {"nodes": callee, **variant, "from": caller}
             for_ns = SECOND
             if name != "rate-limit":
-                options["count"] = 1
+                options["count"] = request.http_requests
                 for_ns += reply.t_ns - request.t_ns
             if name == "stalled-response":
                 for_ns += max(delay_ns for _, delay_ns in self._delays(caller))
-            phrase = _HTTP_PHRASES[name].format(callee=self._names[callee], request=label_of(request))
+            status = _status_name(request, variant["status"]) if "status" in variant else ""
+            phrase = _HTTP_PHRASES[name].format(callee=self._names[callee], request=label_of(request), status=status)
             yield self._after(name, request, {"http": options}, for_ns, phrase)
 
     def _delays(self, caller: str) -> Iterator[tuple[str, int]]:
@@ -166,11 +184,15 @@ class StepFaults:
         step, label = place.step, label_of(place.step)
         if step.node in self._spared | self._stores:
             return
-        call, who = step.name.split()[0], self._names[step.node]
+        assert step.call is not None
+        call = step.call.name
+        who = self._names[step.node]
         yield self._crash("kill", step, step.node, "keep", f"crashes after {label}{_before(place)}")
         if call == "write":
             yield self._crash("power-cut", step, step.node, "torn", f"loses power, which tears {label}")
-            yield self._crash("power-cut", step, step.node, "reordered", f"loses power, and a part of {label}")
+            yield self._crash(
+                "power-cut", step, step.node, "reordered", f"loses power, and only a part of {label} reaches the disk"
+            )
         else:
             yield self._crash("power-cut", step, step.node, "lose-unsynced", f"loses power after {label}")
         if call == "fsync":
@@ -192,17 +214,20 @@ class StepFaults:
         return (0, *self._starts_ns)[bisect_right(self._starts_ns, step.t_ns)]
 
     def _trigger(self, step: Step, from_ns: int) -> object:
-        steps = self._recorded.steps
-        own = [one for one in steps[: steps.index(step) + 1] if one.t_ns >= from_ns and one.node == step.node]
+        steps = self._steps_by_node[step.node]
+        first = bisect_left(steps, from_ns, key=lambda earlier: earlier.t_ns)
+        own = steps[first : steps.index(step, first) + 1]
         awaited: AwaitedCall | AwaitedStep
-        if step.kind == "file":
-            awaited = call = AwaitedCall(step.name.split()[0], (step.node,))
+        if step.call is not None:
+            awaited = call = AwaitedCall(step.call.name, (step.node,))
             call.file = glob.escape(step.file)
-            call.nth = sum(call.matches(_file_call(one)) for one in own if one.kind == "file")
+            call.nth = sum(call.matches(earlier.call) for earlier in own if earlier.call is not None)
         else:
             awaited = sent = AwaitedStep(step.name, (step.node,))
-            sent.kind, sent.to = step.kind, (step.peer,)
-            sent.nth = sum(sent.matches(one) and one.peer == step.peer for one in own)
+            sent.kind = step.kind
+            sent.to = (step.peer,)
+            sent.protocol = step.protocol
+            sent.nth = sum(sent.matches(earlier) for earlier in own if earlier.peer == step.peer)
         awaited.from_ns = from_ns
         return dump_awaited(awaited)
 
@@ -260,6 +285,5 @@ def _before(place: Place) -> str:
     return f" and before {label_of(place.following)}" if place.following is not None else ""
 
 
-def _file_call(step: Step) -> FileCall:
-    """A trigger also counts a rename to its file."""
-    return FileCall(step.name.split()[0], step.file, step.new_file)  # type: ignore[arg-type]
+def _status_name(request: Step, status: int) -> str:
+    return GRPC_CODES[grpc_code_for(status)][0] if "grpc" in request.traits else str(status)

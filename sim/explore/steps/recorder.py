@@ -5,9 +5,10 @@ from dataclasses import replace
 from functools import partial
 
 from sim.faults.byzantine.fields import innermost
-from sim.steps.names import without_ids
-from sim.steps.watcher import Step, watcher_of
-from sim.world.disk.calls import FileCall
+from sim.steps.files import FileWatcher
+from sim.steps.step import Step
+from sim.steps.watcher import watcher_of
+from sim.wire.names import without_ids
 from sim.world.node import Node
 from sim.world.pending_message import PendingMessage
 from sim.world.world import World
@@ -17,13 +18,8 @@ def record_steps(world: World, *, of_models: bool) -> Callable[[], list[Step]]:
     """Call this before the boot. The result returns the steps since the origin, with times that count from there."""
     steps: list[Step] = []
     watcher_of(world).listeners.append(steps.append)
-
-    def on_file_call(node: str, call: FileCall) -> None:
-        text = " ".join(filter(None, (call.name, call.file, call.target and f"to {call.target}")))
-        name = f"{call.name} {without_ids(call.file)}"
-        steps.append(Step(world.now, "file", node, name, text=text, file=call.file, new_file=call.target))
-
-    world.file_call_observers.append(on_file_call)
+    files = FileWatcher(world)
+    world.file_call_observers.append(lambda node, call: steps.append(files.step_of(node, call)))
     if of_models:
         world.network.add_scheduler(_ModelObserver(world, steps))
     return partial(_since_origin, world, steps)
@@ -60,5 +56,6 @@ def _since_origin(world: World, steps: list[Step]) -> list[Step]:
     shifted: dict[Step | None, Step] = {}
     for step in steps:
         if step.t_ns > world.origin:
-            shifted[step] = replace(step, t_ns=step.t_ns - world.origin, request=shifted.get(step.request))
+            opens = tuple(shifted[request] for request in step.opens if request in shifted)
+            shifted[step] = replace(step, t_ns=step.t_ns - world.origin, request=shifted.get(step.request), opens=opens)
     return list(shifted.values())

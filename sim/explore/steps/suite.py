@@ -7,13 +7,15 @@ the service is used.
 import base64
 import gzip
 import zlib
-from collections import defaultdict, deque
 from contextlib import suppress
 from typing import Any
 
 from sim.explore.case import SeededScenario
 from sim.programs.events import CommandEnded
-from sim.steps.protocols import MALFORMED, HttpDecoder, decoder_for
+from sim.wire.conversation import Conversation
+from sim.wire.http import HttpMessage, HttpRequest, HttpResponse
+from sim.wire.http1 import RequestReader
+from sim.wire.message import Request
 from sim.world.world import ConnectionEnd, World
 
 HarEntry = dict[str, Any]
@@ -25,8 +27,8 @@ class Exchanges:
     def __init__(self, world: World) -> None:
         self.entries: list[HarEntry] = []
         self._world = world
-        self._decoders: dict[int, HttpDecoder | None] = {}
-        self._unanswered: defaultdict[int, deque[HarEntry]] = defaultdict(deque)
+        self._conversations: dict[int, Conversation | None] = {}
+        self._unanswered: dict[Request | None, HarEntry] = {}
         self._has_ended = False
         world.write_observers.append(self._on_write)
         world.subscribe([CommandEnded], self._on_end)
@@ -36,26 +38,26 @@ class Exchanges:
         self._has_ended = True
 
     def _on_write(self, node: str, end: ConnectionEnd, data: bytes) -> None:
-        number, nodes = end.connection_id, self._world.nodes
-        if number not in self._decoders:
+        nodes = self._world.nodes
+        if end.connection_id not in self._conversations:
             is_of_suite = end.has_connected and nodes[node].is_client and end.peer != node and end.peer in nodes
-            first = decoder_for(data) if is_of_suite else None
-            self._decoders[number] = first if isinstance(first, HttpDecoder) else None
-        if self._has_ended or (decoder := self._decoders[number]) is None:
+            self._conversations[end.connection_id] = Conversation() if is_of_suite else None
+        conversation = self._conversations[end.connection_id]
+        if self._has_ended or conversation is None or not data:
             return
-        try:
-            for head, body in decoder.messages(data, is_reply=not end.has_connected):
-                if end.has_connected:
-                    self.entries.append({"request": _request(head, body), "_system": nodes[end.peer].system})
-                    self._unanswered[number].append(self.entries[-1])
-                elif self._unanswered[number]:
-                    self._unanswered[number].popleft()["response"] = _response(head, body)
-        except MALFORMED:
-            self._decoders[number] = None
+        if end.has_connected:
+            for request in conversation.from_client(data):
+                if isinstance(request.http, RequestReader):  # the replay speaks only HTTP/1
+                    self.entries.append({"request": _request(request.http), "_system": nodes[end.peer].system})
+                    self._unanswered[request] = self.entries[-1]
+            return
+        for reply in conversation.from_server(data):
+            if reply.is_last and reply.http is not None and reply.http.status and reply.request in self._unanswered:
+                self._unanswered.pop(reply.request)["response"] = _response(reply.http)
 
 
-def _headers(head: Any) -> list[dict[str, str]]:
-    return [{"name": name.decode(), "value": value.decode("latin-1")} for name, value in head.headers.raw_items()]
+def _headers(message: HttpMessage) -> list[dict[str, str]]:
+    return [{"name": name, "value": value} for name, value in message.written_headers]
 
 
 def _content(body: bytes) -> dict[str, str]:
@@ -65,17 +67,22 @@ def _content(body: bytes) -> dict[str, str]:
         return {"text": base64.b64encode(body).decode(), "encoding": "base64"}
 
 
-def _request(head: Any, body: bytes) -> HarEntry:
-    host = dict(head.headers).get(b"host", b"localhost")
-    url = (b"http://" + host + head.target).decode("latin-1")
-    return {"method": head.method.decode(), "url": url, "headers": _headers(head), "postData": _content(body)}
+def _request(request: HttpRequest) -> HarEntry:
+    url = f"http://{request.headers.get('host', 'localhost')}{request.target}"
+    return {
+        "method": request.method,
+        "url": url,
+        "headers": _headers(request),
+        "postData": _content(bytes(request.body)),
+    }
 
 
-def _response(head: Any, body: bytes) -> HarEntry:
-    if dict(head.headers).get(b"content-encoding") == b"gzip":
+def _response(response: HttpResponse) -> HarEntry:
+    body = bytes(response.body)
+    if response.headers.get("content-encoding") == "gzip":
         with suppress(OSError, EOFError, zlib.error):
             body = gzip.decompress(body)
-    return {"status": head.status_code, "headers": _headers(head), "content": _content(body)}
+    return {"status": response.status, "headers": _headers(response), "content": _content(body)}
 
 
 def with_recorded_requests(case: SeededScenario, system: str, file: str) -> SeededScenario:

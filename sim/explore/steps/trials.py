@@ -25,7 +25,7 @@ from sim.explore.workers.worker import RUN_TIMEOUT_S, exclusive_run
 from sim.programs.containers.pins import Pins
 from sim.recorded.footprints import Baseline
 from sim.scenario.deployment import client_names, suits_snapshots
-from sim.steps.watcher import Step
+from sim.steps.step import Step
 from sim.world.crash_site import ModelCrash
 from sim.world.garbage import infrequent_gc
 

@@ -1,13 +1,15 @@
 """Puts the TCP segments of a trace together into connections, and pairs each request with its reply."""
 
-from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from sim.explore.traces.excerpt import TraceExcerpt
 from sim.explore.traces.records import TraceRecord
-from sim.steps.protocols import MALFORMED, Decoder, Utterance, decoder_for
+from sim.wire import opaque
+from sim.wire.conversation import Conversation
+from sim.wire.decoder import KnownNames
+from sim.wire.message import Access, Reply, Request, as_text
 from sim.world import trace as codes
 from sim.world.units import format_ns
 
@@ -64,18 +66,14 @@ def shortened(text: str, length_max: int = TEXT_MAX, around: int = 0) -> str:
 
 
 @dataclass(frozen=True)
-class Said:
+class Transfer:
     """A request or a reply on the wire."""
 
-    utterance: Utterance
+    text: str
     segments: tuple[Segment, ...]
     """All that carried a part of it, including retransmissions."""
     arrived_ns: int | None
     """When all of it had reached the other machine."""
-
-    @property
-    def text(self) -> str:
-        return self.utterance.text
 
     @property
     def sent_ns(self) -> int:
@@ -87,12 +85,23 @@ class Said:
 
 @dataclass(eq=False)
 class Exchange:
-    """A request with its reply. If `is_push`, the server has sent `first` unasked."""
+    """A request with its reply. Without a `request`, the server has sent `first` unasked."""
 
     connection: "Connection"
-    first: Said
-    reply: Said | None = None
-    is_push: bool = False
+    first: Transfer
+    request: Request | None = None
+    reply: Transfer | None = None
+    answer: Reply | None = None
+    """The content of `reply`, once that is complete."""
+
+    @property
+    def is_push(self) -> bool:
+        return self.request is None
+
+    @property
+    def name(self) -> str:
+        """The name of a decoded request, or ""."""
+        return "" if self.request is None or self.request.access is Access.UNDECODED else self.request.name
 
     @property
     def t_ns(self) -> int:
@@ -112,7 +121,7 @@ class Exchange:
             return f"{text}  => {answer}{'' if reply.has_arrived(now_ns) else ' (has not arrived)'}"
         if not self.first.has_arrived(now_ns):
             return f"{text}  (has not arrived)"
-        return f"{text}  => no answer" if self.first.utterance.kind else text
+        return f"{text}  => no answer" if self.request is not None and self.request.expects_reply else text
 
 
 @dataclass(eq=False)
@@ -127,7 +136,7 @@ class Connection:
     opened_ns: int
     is_accepted: bool
     closing: Segment | None
-    protocol: str = Decoder.protocol
+    protocol: str = opaque.TCP
     exchanges: list[Exchange] = field(default_factory=list)
 
     def __str__(self) -> str:
@@ -142,10 +151,20 @@ class Connection:
 
 
 def connections_of(records: Iterable[TraceRecord]) -> list[Connection]:
+    """The segments of all connections are read in the order of time, because they share the names of ids."""
     streams: dict[int, list[Segment]] = {}
-    for segment in segments_of(records):
+    copies: dict[tuple[int, tuple[str, int], int], list[Segment]] = {}
+    segments = segments_of(records)
+    for segment in segments:
         streams.setdefault(segment.stream, []).append(segment)
-    return [_connection(segments) for segments in streams.values()]
+    for segment in sorted(segments, key=lambda segment: (segment.record.sent_ns, segment.number)):
+        if segment.is_numbered:
+            copies.setdefault((segment.stream, segment.sender, segment.number), []).append(segment)
+    known_names: KnownNames = {}
+    readers = {stream: _Reader(_connection(own), known_names) for stream, own in streams.items()}
+    for same in copies.values():
+        readers[same[0].stream].read(same)
+    return [reader.finish() for reader in readers.values()]
 
 
 def exchanges_of(connections: Iterable[Connection]) -> list[Exchange]:
@@ -159,63 +178,104 @@ def _connection(segments: list[Segment]) -> Connection:
         client, server = server, client
     is_accepted = any(one.kind not in ("Syn", "Rst") for one in segments)
     closing = next((one for one in segments if one.kind in ("Fin", "Rst")), None)
-    connection = Connection(*client, *server, first.stream, first.record.sent_ns, is_accepted, closing)
-    opening = next((one.data for one in segments if one.data and not one.number and one.sender == client), b"")
-    decoder = decoder_for(opening)
-    connection.protocol = decoder.protocol
-    unanswered: deque[Exchange] = deque()
-    for said in _decode(segments, client, decoder):
-        if said.segments[0].sender == client:
-            if not said.utterance.kind:  # in an unknown protocol, a reply is taken to answer the latest request
-                unanswered.clear()
-            unanswered.append(Exchange(connection, said))
-            connection.exchanges.append(unanswered[-1])
-        elif unanswered and not said.utterance.is_push:
-            unanswered.popleft().reply = said
+    return Connection(*client, *server, first.stream, first.record.sent_ns, is_accepted, closing)
+
+
+@dataclass
+class _Side:
+    """What one end has sent."""
+
+    pending: list[Segment] = field(default_factory=list)
+    """The segments of the message under way."""
+    arrived_ns: int | None = 0
+    """When all segments so far had arrived."""
+
+    def add(self, copies: list[Segment]) -> None:
+        times = [copy.record.t_ns for copy in copies if copy.record.code == codes.DELIVER]
+        self.arrived_ns = max(self.arrived_ns, min(times)) if times and self.arrived_ns is not None else None
+        self.pending += copies
+
+    def take(self, text: str, latest: list[Segment]) -> Transfer:
+        transfer = Transfer(text, tuple(self.pending or latest), self.arrived_ns)
+        self.pending = []
+        return transfer
+
+
+class _Reader:
+    """Fills the exchanges of one connection."""
+
+    def __init__(self, connection: Connection, known_names: KnownNames) -> None:
+        self._connection = connection
+        self._conversation = Conversation(known_names)
+        self._client = _Side()
+        self._server = _Side()
+        self._unanswered: dict[Request | None, Exchange] = {}
+
+    def read(self, copies: list[Segment]) -> None:
+        """Read a segment. `copies` has it and its retransmissions."""
+        connection = self._connection
+        conversation = self._conversation
+        is_request = copies[0].sender == (connection.client, connection.client_port)
+        side = self._client if is_request else self._server
+        side.add(copies)
+        had_decoder = conversation.decoder is not None
+        messages = conversation.from_client(copies[0].data) if is_request else conversation.from_server(copies[0].data)
+        if conversation.decoder is not None and not had_decoder:
+            connection.protocol = conversation.protocol
+            connection.exchanges.clear()  # they were the first parts of these messages
+        for message in messages:
+            text = message.text if conversation.decoder else as_text(_bytes_of(side.pending))
+            if isinstance(message, Request):
+                self._add_request(message, side.take(text, copies))
+            elif message.is_last:
+                self._add_reply(message, side.take(text, copies))
+            elif message.request in self._unanswered:
+                self._add_part(message, Transfer(text, tuple(side.pending or copies), side.arrived_ns))
+        decoder = conversation.decoder
+        if decoder is not None and not (decoder.is_within_request if is_request else decoder.is_within_reply):
+            side.pending = []
+
+    def _add_request(self, request: Request, transfer: Transfer) -> None:
+        self._unanswered[request] = Exchange(self._connection, transfer, request)
+        self._connection.exchanges.append(self._unanswered[request])
+
+    def _add_reply(self, reply: Reply, transfer: Transfer) -> None:
+        if (exchange := self._unanswered.pop(reply.request, None)) is None:
+            self._connection.exchanges.append(Exchange(self._connection, transfer))
         else:
-            connection.exchanges.append(Exchange(connection, said, is_push=True))
-    return connection
+            exchange.reply = transfer
+            exchange.answer = reply
 
+    def _add_part(self, reply: Reply, transfer: Transfer) -> None:
+        """The first part stands for the reply until that ends. A later message of a stream is shown by itself."""
+        exchange = self._unanswered[reply.request]
+        if exchange.reply is None:
+            exchange.reply = replace(transfer, text=f"(unfinished) {transfer.text}")
+        elif reply.is_step:
+            self._connection.exchanges.append(Exchange(self._connection, transfer))
 
-def _decode(segments: list[Segment], client: tuple[str, int], decoder: Decoder) -> Iterator[Said]:
-    """From the first bytes that do not fit the protocol, go on as with an unknown one."""
-    copies: dict[tuple[bool, int], list[Segment]] = {}
-    for segment in sorted(segments, key=lambda one: (one.record.sent_ns, one.number)):
-        if segment.is_numbered:
-            copies.setdefault((segment.sender == client, segment.number), []).append(segment)
-    pending: dict[bool, list[Segment]] = {True: [], False: []}
-    arrived: dict[bool, int | None] = {True: 0, False: 0}
-    for (is_request, _), same in copies.items():
-        times, before = [one.record.t_ns for one in same if one.record.code == codes.DELIVER], arrived[is_request]
-        arrived[is_request] = max(before, min(times)) if times and before is not None else None
-        pending[is_request] += same
-        try:
-            utterances = list((decoder.requests if is_request else decoder.replies)(same[0].data))
-        except MALFORMED:
-            decoder = Decoder()
-            utterances = list(decoder.requests(_bytes_of(pending[is_request])))
-        for utterance in utterances:
-            yield Said(utterance, tuple(pending[is_request] or same), arrived[is_request])
-            pending[is_request] = []
-    for is_request, rest in pending.items():
-        if (data := _bytes_of(rest)) and data != b"X\0\0\0\4":  # PostgreSQL's Terminate
-            yield Said(
-                Utterance(f"(unfinished) {next(Decoder().requests(data)).text}"), tuple(rest), arrived[is_request]
-            )
+    def finish(self) -> Connection:
+        if data := _bytes_of(self._server.pending):
+            waiting = (request for request in self._unanswered if request is not None and request.expects_reply)
+            reply = opaque.reply_of(data, next(waiting, None))
+            self._add_reply(reply, self._server.take(f"(unfinished) {reply.text}", []))
+        if data := _bytes_of(self._client.pending):
+            self._add_request(opaque.request_of(data), self._client.take(f"(unfinished) {as_text(data)}", []))
+        return self._connection
 
 
 def _bytes_of(segments: list[Segment]) -> bytes:
     return b"".join({one.number: one.data for one in segments}.values())
 
 
-def with_speech(records: Sequence[TraceRecord], connections: Iterable[Connection]) -> Sequence[TraceRecord]:
+def with_message_texts(records: Sequence[TraceRecord], connections: Iterable[Connection]) -> Sequence[TraceRecord]:
     """Return the records, in which each segment is described by the requests or replies that it carries."""
     texts: dict[int, list[str]] = {}
     for exchange in exchanges_of(connections):
-        for said in filter(None, (exchange.first, exchange.reply)):
-            for segment in said.segments:
+        for transfer in filter(None, (exchange.first, exchange.reply)):
+            for segment in transfer.segments:
                 if segment.data:
-                    texts.setdefault(segment.record.number, []).append(shortened(said.text))
+                    texts.setdefault(segment.record.number, []).append(shortened(transfer.text))
     if not texts:
         return records
     told = [

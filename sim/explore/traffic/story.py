@@ -18,12 +18,13 @@ from sim.explore.fault_words import describe_fired
 from sim.explore.traces.log import operation_lines
 from sim.explore.traffic.connections import Connection, Exchange, exchanges_of, shortened
 from sim.output.error_text import without_colours
+from sim.wire.message import Access
 from sim.world.units import SECOND, format_count, format_ns
 
 _WORD = re.compile(r"[\w/.-]*\w")
 _BASE64 = re.compile(r"[A-Za-z0-9+/_-]{6,}")
 _HEX = re.compile(r"\\x((?:[0-9a-f]{2})+)")
-_SINGLE_VALUE = re.compile(r"""(?:INSERT 0 1 \('?|2\d\d (?:\{"\w+": ?)?"?)?([\w-]+)["')}]*""")
+_ID = re.compile(r"(?=\D*\d)[\w-]+")
 _HANDSHAKE_MAX = 8
 _SHORT_ID = 8
 """An id with fewer characters may occur by chance."""
@@ -122,7 +123,7 @@ class _Search:
     def __init__(self, run: Run, connections: Sequence[Connection]) -> None:
         self.entries: list[tuple[Sighting, str, str]] = []
         for one in exchanges_of(connections):
-            sighting = Sighting(one.t_ns, one.ends[0], "", one.first.utterance.kind or one.ends[1], one)
+            sighting = Sighting(one.t_ns, one.ends[0], "", one.name or one.ends[1], one)
             self.entries.append((sighting, one.first.text, one.reply.text if one.reply else ""))
         for t_ns, node, line in run.printed:
             self.entries.append(
@@ -160,13 +161,14 @@ class _Search:
     def _id_given(self, index: int, pattern: re.Pattern[str]) -> str:
         """An id is the single value of a reply, where requests of that kind hardly ever get the same reply."""
         sighting, sent, reply = self.entries[index]
-        match, count = _SINGLE_VALUE.fullmatch(reply), self._counts[sighting.kind]
+        value = sighting.exchange.answer.value if sighting.exchange and sighting.exchange.answer else ""
+        count = self._counts[sighting.kind]
         is_new = (
             count > 2
             and self._replies[sighting.kind, reply] == 1
             and self._different_replies[sighting.kind] > count / 2
         )
-        return match[1] if match and is_new and re.search(r"\d", match[1]) and pattern.search(_decoded(sent)) else ""
+        return value if is_new and _ID.fullmatch(value) and pattern.search(_decoded(sent)) else ""
 
 
 def story_of(run: Run, connections: Sequence[Connection], value: str, blame: Blame = NO_BLAME) -> Story:
@@ -232,11 +234,11 @@ def _rest_of_transactions(seen: list[Sighting], run: Run) -> list[Sighting]:
         transaction: list[Exchange] = []
         for one in connection.exchanges:
             transaction.append(one)
-            if one.reply is None or not one.reply.utterance.in_transaction or one is connection.exchanges[-1]:
+            if one.answer is None or not one.answer.in_transaction or one is connection.exchanges[-1]:
                 if not shown.keys().isdisjoint(transaction):
                     rest += transaction if len(transaction) <= _TRANSACTION_MAX else (transaction[0], one)
                 transaction = []
-    rest = [one for one in rest if one not in shown and not one.first.text.startswith("PREPARE ")]
+    rest = [one for one in rest if one not in shown and not (one.request and one.request.access is Access.PREPARE)]
     return [_told(Sighting(one.t_ns, one.ends[0], "", exchange=one), "", run) for one in rest]
 
 
@@ -274,8 +276,8 @@ def ceased_requests(run: Run, connections: Sequence[Connection], blame: Blame = 
     """Return the latest few of each node. The silence must be long, and begin while clients still made calls."""
     kinds: dict[tuple[tuple[str, str], str], list[Exchange]] = {}
     for one in exchanges_of(connections):
-        if one.first.utterance.kind and one.ends[0] not in run.clients:
-            kinds.setdefault((one.ends, one.first.utterance.kind), []).append(one)
+        if one.name and one.ends[0] not in run.clients:
+            kinds.setdefault((one.ends, one.name), []).append(one)
     busy_until = max((op.call_ns for op in run.history.ops), default=run.virtual_ns)
     by_node: dict[str, list[Ceased]] = {}
     faults = [one for one in run.fired if one not in blame.cleared]
@@ -285,7 +287,7 @@ def ceased_requests(run: Run, connections: Sequence[Connection], blame: Blame = 
             continue
         near = [one for one in faults if _hits(one, last.ends) and abs(one.inject_ns - last.t_ns) <= 2 * max(gaps)]
         if near:
-            line = _told(Sighting(last.t_ns, last.ends[0], "", last.first.utterance.kind, last), "", run)
+            line = _told(Sighting(last.t_ns, last.ends[0], "", last.name, last), "", run)
             notes = (f"the last of {format_count(len(sent), 'request')}", last.connection.describe_end(run.virtual_ns))
             line = replace(line, text=f"{line.text}  ({'; '.join(filter(None, notes))})")
             fault = min(near, key=lambda one: (one.inject_ns < last.t_ns, abs(one.inject_ns - last.t_ns)))

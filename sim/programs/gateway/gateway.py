@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sim.faults.http import ActiveHttpFault
 from sim.programs.events import Intercepted
-from sim.programs.gateway.copies import Copy
 from sim.programs.gateway.link import Hold, Link
-from sim.programs.gateway.messages import Request
 from sim.programs.machine.tcp import Connection
+from sim.wire.http import HttpRequest
 from sim.world.world import Cost
 
 if TYPE_CHECKING:
+    from sim.programs.gateway.copies import Copy
     from sim.programs.gateway.tls import Terminator
     from sim.programs.machine.machine import Machine
 
@@ -41,6 +41,9 @@ class Gateway:
         self.faults: list[ActiveHttpFault] = []
         self.callers: set[str] = set()
         """The nodes that have sent it HTTP of any version, or TLS."""
+        self.late_callers: set[str] = set()
+        """Those whose first bytes did not show this, or came after the server's, as with most gRPC servers."""
+        self.has_unrecorded_traffic = False
         self.links: dict[Connection, Link] = {}
         self.copies: dict[int, Copy] = {}  # by handle
         self._last_handle = OWN_HANDLES
@@ -82,17 +85,26 @@ class Gateway:
 
     # Faults.
 
-    def report(self, active: ActiveHttpFault, caller: str, request: Request, words: str) -> None:
+    def report(self, active: ActiveHttpFault, caller: str, request: HttpRequest, words: str) -> None:
         active.count_action(self.node.name)
         self.world.record_event(self.node, Intercepted(active.id, caller, f"{request.method} {request.path}", words))
 
     def note_untouched(self, protocol: str) -> None:
+        self.has_unrecorded_traffic = True
         self.note_free(protocol)
         if self.faults:
             self._note("`http` faults", protocol)
         if self.keeps_records:
             note = f"the records of requests lack the {protocol} traffic to {self.node.system}"
             self.world.notes[note] = note
+
+    def note_other_protocol(self) -> None:
+        self.has_unrecorded_traffic = True
+        self.note_free("non-HTTP")
+
+    def note_spared_http2(self) -> None:
+        note = f"`http` faults did not touch the HTTP/2 or gRPC traffic to {self.node.system}"
+        self.world.notes[note] = f"{note}; with `network.http2: decoded`, they all do"
 
     def note_free(self, protocol: str) -> None:
         if self.has_request_costs:
@@ -102,10 +114,13 @@ class Gateway:
         note = f"{subject} did not touch the {protocol} traffic to {self.node.system}"
         self.world.notes[note] = note + _ADVICE.get(protocol, "")
 
-    def send_copy(self, link: Link, request: Request) -> None:
+    def send_copy(self, link: Link, request: HttpRequest, raw: bytes) -> None:
+        """`raw` is all that a client would send on a new connection."""
+        from sim.programs.gateway.copies import Copy  # it loads all decoders
+
         self._last_handle -= 1
         self.copies[self._last_handle] = copy = Copy(self, link, request, self._last_handle)
-        copy.start()
+        copy.start(raw)
 
     def on_own_event(self, handle: int, event: str, *arguments: Any) -> None:
         """TCP is in the middle of handling a segment, so the copy acts afterwards."""
@@ -122,7 +137,7 @@ class Gateway:
     def has_request_costs(self) -> bool:
         return bool(self.cost.request_ns or self.cost.chunk_ns)
 
-    def charges_for(self, request: Request) -> bool:
+    def charges_for(self, request: HttpRequest) -> bool:
         return self.has_request_costs and fnmatchcase(request.path, self.cost.path)
 
     def compute(self, link: Link, duration_ns: int) -> None:

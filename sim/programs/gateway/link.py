@@ -170,6 +170,18 @@ class Link:
             plain = self._front.take_output()
         self.connection.write(plain)
 
+    def send_to_program(self, take_plain: Callable[[], bytes]) -> None:
+        """Add bytes of the gateway's own. The program may be in a write, so they are taken only after that."""
+
+        def deliver() -> None:
+            data = take_plain()
+            if self._back is not None:
+                self._back.write(data)
+                data = self._back.take_output()
+            self._give_to_program(data)
+
+        self._soon(deliver)
+
     def _send_close_notify(self) -> None:
         if self._front is not None:
             self._front.close()

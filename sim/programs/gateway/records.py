@@ -3,8 +3,8 @@
 import re
 from typing import TYPE_CHECKING, Any
 
-from sim.programs.gateway.messages import Request, Response
 from sim.programs.provider.errors import api_of, estimated_tokens
+from sim.wire.http import HttpRequest, HttpResponse
 from sim.world.received import ReceivedRequest
 
 if TYPE_CHECKING:
@@ -16,7 +16,7 @@ _USAGE = re.compile(rb'"(prompt|input|completion|output)_tokens": ?(\d{1,12})')
 class Entry:
     """The record of one request, which grows with its exchange. For any other system, it does nothing."""
 
-    def __init__(self, gateway: "Gateway", caller: str, request: Request) -> None:
+    def __init__(self, gateway: "Gateway", caller: str, request: HttpRequest) -> None:
         self._world, self._request, node = gateway.world, request, gateway.node
         self._index = len(self._world.received) if gateway.keeps_records else None
         self._spends_tokens = request.method == "POST" and bool(api_of(request.path, request.headers))
@@ -45,12 +45,12 @@ class Entry:
         body = bytes(self._request.body)
         self._change(body=body, tokens=estimated_tokens(body) if self._spends_tokens else 0)
 
-    def on_response_head(self, response: Response, *, is_returned: bool) -> None:
+    def on_response_head(self, response: HttpResponse, *, is_returned: bool) -> None:
         self._change(status=response.status)
         if is_returned:
             self._change(returned_status=response.status)
 
-    def on_progress(self, response: Response) -> None:
+    def on_progress(self, response: HttpResponse) -> None:
         if self._index is None:
             return
         self._change(response=bytes(response.body))
@@ -59,7 +59,7 @@ class Entry:
         if response.is_complete and not self._has_ended:
             self._change(ended_ns=self._world.now)
 
-    def _tokens(self, response: Response) -> int:
+    def _tokens(self, response: HttpResponse) -> int:
         """Take the last `usage` of a complete response. Otherwise each event of a stream counts as one token."""
         usage = {name: int(count) for name, count in _USAGE.findall(response.body)} if response.is_complete else {}
         events = response.chunks_before if response.is_event_stream else 0

@@ -1,40 +1,51 @@
 """Follows the HTTP/1 exchanges of one connection, and applies the active `http` faults and the node's costs to them.
 
 A response passes as it was written until a fault or a cost may apply. From then on the relay writes it anew from its
-parsed parts. After a response of its own, or a cut, the relay closes the connection. From the first bytes that are not
-HTTP/1, everything passes untouched.
+parsed parts. After a response of its own, or a cut, the relay closes the connection. It hands HTTP/2 over to
+`http2_relay.py`. From the first bytes of any other kind, everything passes untouched.
 """
 
+import re
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass
+from enum import Enum
 from typing import TYPE_CHECKING
 
 import h11
 
-from sim.faults.http import ActiveHttpFault
-from sim.programs.gateway.messages import (
-    Request,
-    Response,
-    begins_request,
-    header_lines,
-    written_head,
-    written_response,
-)
+from sim.faults.http import CHUNKS_BEFORE_FAULT, ActiveHttpFault
+from sim.programs.gateway.heads import header_lines, written_head, written_response
 from sim.programs.gateway.records import Entry
 from sim.programs.provider.errors import api_of, error_response, reason_of
+from sim.wire.http import HTTP2_PREFACE
+from sim.wire.http1 import Http1, RequestReader, ResponseReader
 
 if TYPE_CHECKING:
+    from sim.programs.gateway.http2_relay import Http2Relay
     from sim.programs.gateway.link import Link
 
-_CHUNKS_BEFORE_FAULT = 2  # the first event of a model's stream has no text yet
+
+_SETTINGS_START = re.compile(rb"(?s)\0\0.\x04|\0{0,2}\Z|\0\0.\Z")
+
+
+class _Traffic(Enum):
+    """What a connection carries. The values are for notes."""
+
+    UNDECIDED = ""
+    HTTP1 = "HTTP/1"
+    HTTP2 = "HTTP/2 or gRPC"
+    TLS = "TLS"
+    TUNNELLED = "tunnelled"
+    MALFORMED = "malformed HTTP"
+    OTHER = "non-HTTP"
 
 
 @dataclass
 class _Exchange:
-    request: Request
+    request: RequestReader
     entry: Entry
-    response: Response
+    response: ResponseReader
     is_rewritten: bool = False
     has_met_fault: bool = False
     """An exchange meets at most one."""
@@ -45,10 +56,11 @@ class Relay:
 
     def __init__(self, link: "Link") -> None:
         self._link, self._gateway, self._caller = link, link.gateway, link.connection.peer
-        self._is_new = True
-        self._other_protocol: str | None = None
-        """Once the traffic is not HTTP/1, its name in a note, or ""."""
-        self._request: Request | None = None
+        self._traffic = _Traffic.UNDECIDED
+        self._opening = b""  # what the caller has sent while that was undecided
+        self._early_output = b""  # what the server has
+        self._http2: Http2Relay | None = None
+        self._request: RequestReader | None = None
         self._withheld: bytearray | None = None  # the start of a request that a fault may refuse
         self._refusal: ActiveHttpFault | None = None
         self._exchange: _Exchange | None = None  # that of `_request`
@@ -58,22 +70,46 @@ class Relay:
 
     def from_caller(self, data: bytes) -> bytes:
         """Return the bytes that the program gets now."""
-        if self._is_new:
-            self._is_new, self._other_protocol = False, None if begins_request(data) else _protocol_of(data)
-            if self._other_protocol != "":
-                self._gateway.callers.add(self._caller)
-            else:
-                self._gateway.note_free("non-HTTP")
+        if self._traffic is _Traffic.UNDECIDED:
+            return self._open(data)
+        if self._http2 is not None:
+            return self._http2.from_caller(data)
         passed = bytearray()
-        while data and self._other_protocol is None and not self._link.is_ended:
+        while data and self._traffic is _Traffic.HTTP1 and not self._link.is_ended:
             try:
                 data = self._read_request(data, passed)
             except h11.ProtocolError:
                 passed += self._withheld or b""
-                self._other_protocol = "malformed HTTP"
-        if self._other_protocol:
-            self._gateway.note_untouched(self._other_protocol)
+                self._traffic = _Traffic.MALFORMED
+        if self._traffic in (_Traffic.MALFORMED, _Traffic.TLS, _Traffic.TUNNELLED):
+            self._gateway.note_untouched(self._traffic.value)
         return bytes(passed if self._link.is_ended else passed + data)
+
+    def _open(self, data: bytes) -> bytes:
+        """Decide what the connection carries. Bytes that leave this open pass at once, as any protocol needs."""
+        earlier = self._opening
+        self._opening += data
+        self._traffic = _traffic_of(self._opening)
+        if self._traffic is _Traffic.UNDECIDED:
+            return data
+        if self._traffic is _Traffic.OTHER or (self._early_output and self._traffic is not _Traffic.HTTP2):
+            self._leave_alone()
+            return data
+        (self._gateway.late_callers if earlier or self._early_output else self._gateway.callers).add(self._caller)
+        if self._traffic is _Traffic.HTTP2:
+            from sim.programs.gateway.http2_relay import Http2Relay  # most runs do not need its libraries
+
+            self._gateway.note_free(self._traffic.value)
+            self._http2 = Http2Relay(self._link, self._early_output)
+            return HTTP2_PREFACE[len(earlier) :] + self._http2.from_caller(self._opening[len(HTTP2_PREFACE) :])
+        if earlier:  # the server has these bytes already, so no fault can refuse this request
+            self._request = RequestReader()
+            self._request.feed(earlier)
+        return self.from_caller(data)
+
+    def _leave_alone(self) -> None:
+        self._traffic = _Traffic.OTHER
+        self._gateway.note_other_protocol()
 
     def _read_request(self, data: bytes, passed: bytearray) -> bytes:
         """Add to `passed`, and return the bytes of the next request."""
@@ -81,7 +117,7 @@ class Relay:
             if (rest := data.lstrip(b"\r\n")) != data:  # RFC 9112, section 2.2
                 passed += data[: len(data) - len(rest)]
                 return rest
-            self._request, self._exchange = Request(), None
+            self._request, self._exchange = RequestReader(), None
             may_refuse = (self._gateway.faults or self._link.server_name) and not self._unanswered
             self._withheld = bytearray() if may_refuse else None
         request = self._request
@@ -100,16 +136,16 @@ class Relay:
                 self._answer_with_error(self._exchange, self._refusal)
                 self._link.leave_program()
             elif request.method == "CONNECT":
-                self._other_protocol = "tunnelled"
+                self._traffic = _Traffic.TUNNELLED
         return request.surplus
 
-    def _awaits_body(self, request: Request) -> bool:
+    def _awaits_body(self, request: RequestReader) -> bool:
         """A decrypted request becomes a step when all of it has arrived. A fault that this triggers may refuse it."""
         is_small = "content-length" in request.headers and "expect" not in request.headers and request.raw is not None
         return bool(self._link.server_name) and self._withheld is not None and is_small and not request.is_complete
 
-    def _begin_exchange(self, request: Request) -> _Exchange:
-        exchange = _Exchange(request, Entry(self._gateway, self._caller, request), Response(request.method))
+    def _begin_exchange(self, request: RequestReader) -> _Exchange:
+        exchange = _Exchange(request, Entry(self._gateway, self._caller, request), ResponseReader(request.method))
         if self._withheld is not None:
             self._refusal = next((active for active in self._faults_for(exchange) if active.fault.refuses), None)
         if self._refusal is None:
@@ -123,8 +159,11 @@ class Relay:
     # Responses.
 
     def from_server(self, data: bytes) -> None:
+        if self._http2 is not None:
+            self._http2.from_server(data)
+            return
         passed = bytearray()  # one write of the program stays one write
-        while data and self._other_protocol is None and self._unanswered:
+        while data and self._traffic is _Traffic.HTTP1 and self._unanswered:
             exchange = self._unanswered[0]
             response = exchange.response
             if not exchange.is_rewritten and response.is_between_frames and self._may_change(exchange):
@@ -137,15 +176,17 @@ class Relay:
                 break
             passed += b"" if exchange.is_rewritten else data[: len(data) - len(response.surplus)]
             data = response.surplus
-        if data and self._other_protocol is None:
-            if self._is_new:  # the server speaks first
-                self._gateway.note_free("non-HTTP")
-            self._is_new, self._other_protocol = False, ""
+        if data and self._traffic is _Traffic.HTTP1:
+            self._traffic = _Traffic.OTHER
+        elif self._traffic is _Traffic.UNDECIDED:
+            self._early_output += data
+            if not _SETTINGS_START.match(self._early_output):  # only an HTTP/2 server may speak first
+                self._leave_alone()
         self._link.write(bytes(passed + data))
 
     def on_server_eof(self) -> None:
         """A body without framing ends here."""
-        if self._unanswered and self._other_protocol is None:
+        if self._unanswered and self._traffic is _Traffic.HTTP1:
             response = self._unanswered[0].response
             if response.status is not None and response.length is None and not response.is_chunked:
                 self._read_response(self._unanswered[0], b"")
@@ -189,7 +230,7 @@ class Relay:
             can_copy = request.is_complete and request.raw is not None
             if fault.duplicate and can_copy and (request.is_repeatable or fault.repeatable):
                 self._take(active, exchange, "duplicated", "delivered twice")
-                self._gateway.send_copy(self._link, request)
+                self._gateway.send_copy(self._link, request, bytes(request.raw or b""))
                 break
         may_cut = any(active.fault.cut == "clean" for active in self._faults_for(exchange))
         self._link.write(written_head(head, closes=may_cut and exchange.response.is_chunked))
@@ -249,7 +290,7 @@ class Relay:
         exchange.entry.on_ended_by_fault(fault.status)
 
 
-def _offset_of_fault(active: ActiveHttpFault, response: Response, piece: bytes) -> int | None:
+def _offset_of_fault(active: ActiveHttpFault, response: ResponseReader, piece: bytes) -> int | None:
     """Return how much of a piece passes before a stall or a cut, or None if the fault does not act on this piece."""
     fault = active.fault
     if not (fault.stall or fault.cut) or (fault.event_streams and not response.is_event_stream):
@@ -259,7 +300,7 @@ def _offset_of_fault(active: ActiveHttpFault, response: Response, piece: bytes) 
         return offset if offset < len(piece) and fault.cut != "clean" else None
     if fault.chunks is None and fault.cut != "clean" and not response.is_event_stream:
         return len(piece) // 2
-    chunks = _CHUNKS_BEFORE_FAULT if fault.chunks is None else fault.chunks
+    chunks = CHUNKS_BEFORE_FAULT if fault.chunks is None else fault.chunks
     return 0 if response.begins_chunk and response.chunks_before >= chunks else None
 
 
@@ -267,7 +308,12 @@ def _has_body(exchange: _Exchange) -> bool:
     return exchange.request.method != "HEAD" and exchange.response.status not in (204, 304)
 
 
-def _protocol_of(first: bytes) -> str:
-    if first.startswith(b"PRI * HTTP/2"):
-        return "HTTP/2 or gRPC"
-    return "TLS" if first.startswith(b"\x16\x03") else ""
+def _traffic_of(opening: bytes) -> _Traffic:
+    if Http1.recognises(opening):
+        return _Traffic.HTTP1
+    if opening.startswith(HTTP2_PREFACE):
+        return _Traffic.HTTP2
+    if opening.startswith(b"\x16\x03"):
+        return _Traffic.TLS
+    may_be_http = HTTP2_PREFACE.startswith(opening) or Http1.may_recognise(opening)
+    return _Traffic.UNDECIDED if may_be_http else _Traffic.OTHER

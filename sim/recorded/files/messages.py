@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Final
 from urllib.parse import urlsplit
 
-from sim.steps.names import path_pattern
+from sim.wire.names import path_pattern
 
 VARIABLE: Final = re.compile(r"{{\s*([^{}]+?)\s*}}")
 LOCAL_HOSTS: Final = ("localhost", "127.0.0.1", "0.0.0.0", "::1")

@@ -8,7 +8,7 @@ from sim.explore.steps.causes import finding_of, unexplained
 from sim.explore.steps.listing import Place, places_of, spread_out
 from sim.explore.steps.result import StepFinding, StepResult
 from sim.explore.steps.trials import Call, Failure
-from sim.steps.watcher import Step
+from sim.steps.step import Step
 from sim.world.units import SECOND
 
 LOST, STUCK = Failure(NamedFailure("verify", "lost"), ""), Failure(NamedFailure("recovery", "stuck"), "")

@@ -14,7 +14,7 @@ from sim.programs.python.child.clients.client_runner import _OperationQueue
 from sim.programs.python.child.clients.rows import ROWS_MAX, Tables, as_cell
 from sim.programs.python.child.concurrency.scheduler import scheduler
 from sim.programs.python.child.diagnostics import abort_if_unsupported
-from sim.steps.names import without_ids
+from sim.wire.names import without_ids
 
 _LIBRARIES = {"postgres": "asyncpg", "mysql": "pymysql", "redis": "redis"}
 _TIMEOUT_S = 10
