@@ -142,6 +142,8 @@ def _validate_roles(scenario: Scenario) -> Iterator[LocatedError]:
             yield path, "only a program can be a job; expected `model: program`, without `job: false`"
         elif entry.role not in (None, "job") and is_job:
             yield path, f"found {entry.role}, but the parameter `job` makes it a job; remove one of the two"
+        if entry.effects is not None and not entry.https and roles_of(scenario).get(name) != "external":
+            yield ("systems", name, "effects"), "this key applies only to a system with `role: external`"
     if scenario.nemesis is not None and set(roles_of(scenario).values()) == {"external"}:
         yield ("nemesis",), "all systems are external, which leaves none to test; give one `role: service`"
 

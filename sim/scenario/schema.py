@@ -67,16 +67,32 @@ class CostEntry(Section):
     """The costs apply only to requests whose path matches this glob."""
 
 
+def _request_glob(glob: str) -> str:
+    written = re.fullmatch(r"([A-Za-z*]+ +)?([/*]\S*)", glob)
+    if written is None:
+        raise ValueError(f"expected a request such as 'POST /rates' or '/orders/*', found {glob!r}")
+    return f"{written[1].strip().upper()} {written[2]}" if written[1] else glob
+
+
+def _key_names(value: object) -> object:
+    return [
+        str(name) if type(name) is int else name for name in (value if isinstance(value, list | tuple) else [value])
+    ]
+
+
+RequestGlobs = Annotated[tuple[Annotated[str, AfterValidator(_request_glob)], ...], BeforeValidator(_as_list)]
+
+
 class EffectsEntry(Section):
     """How `effects-once` and `no-double-effect` count the requests to an external system, in place of their guesses."""
 
-    key: Names | None = None
+    key: Annotated[tuple[str, ...], BeforeValidator(_key_names)] | None = None
     """The headers or fields that the system honours as idempotency keys. With ``[]``, it honours none. A field of a
-    gRPC message is named by its number, in quotes.
+    gRPC message is named by its number.
     """
-    reads: Names = ()
+    reads: RequestGlobs = ()
     """The requests that may be repeated without a key, as globs such as ``POST /rates`` or ``/shop.Prices/*``."""
-    writes: Names = ()
+    writes: RequestGlobs = ()
     """The requests that have an effect each time, even if their method or their name suggests otherwise."""
 
 

@@ -1,7 +1,7 @@
 """Turns the file calls of real programs into steps. The call with which SQLite commits is named after its tables.
 
 With a rollback journal, that call deletes, truncates or zeroes the journal. In WAL mode, it completes a commit frame.
-Without either, it is the sync of the database. The rollback of a hot journal looks like a commit, and is listed as one.
+Without either, it is the sync of the database.
 """
 
 import re
@@ -16,6 +16,7 @@ from sim.world.disk.calls import FileCall
 from sim.world.world import World
 
 _SUFFIX = re.compile(r"-(journal|wal|shm)$")
+_TEMPORARY_FILE = re.compile(r"(^|/)etilqs_\w+$|^/tmp/sqlite-\w+$")  # of a `command`, and of a `main`
 _WAL_HEADER_BYTES = 32
 _FRAME_HEADER_BYTES = 24
 _WAL_FORMAT = b"\x02"
@@ -44,7 +45,8 @@ class FileWatcher:
         self._latest[node] = database is not None
         if database is not None:
             return database.described(step, call)
-        if follows_sqlite and call.name == "fsync" and call.file.endswith(("/", ".")):  # the journal's directory
+        syncs_journal_name = follows_sqlite and call.name == "fsync" and call.file.endswith(("/", "."))
+        if syncs_journal_name or _TEMPORARY_FILE.search(call.file):
             return replace(step, is_internal=True)
         return replace(step, is_commit=call.name in ("fsync", "rename"))
 
@@ -69,6 +71,7 @@ class _Database:
         self._node = world.nodes[node]
         self._name = name
         self._written: set[int] = set()  # the offsets in the database file since the last commit
+        self._journal = b""  # as it was at the last of those writes
         self._unsealed_frame: int | None = None
         self._unsynced: tuple[str, ...] | None = None  # the tables of a commit to the WAL
         self._schema_cookie = b""
@@ -93,14 +96,14 @@ class _Database:
         elif not suffix and call.name == "write":
             is_checkpoint = self._content()[18:19] == _WAL_FORMAT and not self._has_journal()
             if not is_checkpoint:
-                self._written.add(call.offset)
+                self._on_page_write(call.offset)
         elif self._written and not self._has_journal() and (suffix == "-journal" or call.name == "fsync"):
             committed = self._written_tables()
+            self._written.clear()
         elif self._written and not suffix and call.name == "fsync":
             synced = self._written_tables()
         if committed is None:
             return replace(step, is_internal=True, is_commit=synced is not None, changes=synced or ())
-        self._written.clear()
         self._redefined.clear()
         name = f"COMMIT {without_ids(self._name)}"
         return replace(
@@ -110,9 +113,23 @@ class _Database:
     def _has_journal(self) -> bool:
         return any(self._content("-journal")[:28])  # its header
 
-    def _written_tables(self) -> tuple[str, ...]:
-        page_size = Pages(self._content(), b"", {}).size or 1
-        return self._tables({offset // page_size + 1 for offset in self._written}, {})
+    def _on_page_write(self, offset: int) -> None:
+        journal = self._content("-journal")
+        if not self._written or len(journal) != len(self._journal):
+            self._journal = bytes(journal)
+        self._written.add(offset)
+
+    def _written_tables(self) -> tuple[str, ...] | None:
+        """Return None after a rollback, which leaves the pages as the journal has them.
+
+        Free pages are not restored. But their reuse involves page 1, which a commit never writes unchanged.
+        """
+        content = self._content()
+        page_size = Pages(content, b"", {}).size or 1
+        offsets = {offset // page_size + 1: offset for offset in self._written if offset < len(content)}
+        deciding = {1: 0} if 1 in offsets else offsets
+        records = (number.to_bytes(4) + content[offset : offset + page_size] for number, offset in deciding.items())
+        return None if all(record in self._journal for record in records) else self._tables(set(offsets), {})
 
     def _wal_commit(self, write: FileCall) -> tuple[str, ...] | None:
         """Return the changed tables if this write completes a commit frame (section 4.1 of the file format)."""

@@ -146,7 +146,9 @@ class MySql(Decoder):
             if not self._has_sent_login:
                 yield self._login(_Packet(payload))
             elif self._is_sending_file:
-                self._is_sending_file = bool(payload)
+                if not payload:
+                    self._is_sending_file = False
+                    yield self._session.end_of_data()
             elif sequence == 0:  # any other packet continues an authentication
                 yield from self._command(_Command(payload[0]), _Packet(payload[1:]))
 

@@ -63,6 +63,8 @@ class Postgres(Decoder):
                 self._statement = fields.c_bytes()
                 self._executed.append(self._statement)
                 self._texts.append(as_text(self._statement))
+            elif kind == "c":  # CopyDone
+                yield self._session.end_of_data()
             if kind in "QS":  # Query or Sync
                 yield self._end_request()
 

@@ -28,7 +28,7 @@ _HARMLESS_CALL = re.compile(
     r"""(?ix) select|from|join|lateral|on|using|where|having|by|and|or|not|in|exists|any|all|as|over|filter|values|union
     |distinct|case|when|then|else|cast|array|row|count|sum|min|max|avg|coalesce|nullif|ifnull|greatest|least|lower|upper
     |length|concat|substring|round|extract|now|version|database|unnest|row_number|varchar|numeric|set_config
-    |(current|jsonb?|array|string|date|to|pg_get)_\w+ | pg_\w+_is_visible"""
+    |(current|jsonb?|array|string|date|to|pg_get)_\w+ | pg_\w+_is_visible | pg_\w*advisory\w+"""
 )
 
 
@@ -69,6 +69,11 @@ class Session:
                 else:
                     self._changes[change] = None
         return request
+
+    def end_of_data(self) -> Request:
+        """COPY and LOAD DATA take effect only when the client has sent all their rows."""
+        commits = self.autocommits and not self._is_open
+        return Request("(end of data)", "(end of data)", Access.WRITE, commits=commits, expects_reply=False)
 
     def _commit(self, request: Request) -> None:
         if self._changes:

@@ -1,25 +1,9 @@
 """Requests and replies get names without ids, and `after` can wait for them."""
 
-from types import SimpleNamespace
-
 import pytest
 
 from sim.faults.awaited import dump_awaited, parse_awaited
-from sim.steps.watcher import watcher_of
-from sim.world.world import World
-
-
-def steps_of(*writes):
-    """Each write is (whether the client makes it, data)."""
-    world, steps = World(1), []
-    for name in ("web", "db"):
-        world.add(name, lambda: None)
-    watcher = watcher_of(world)
-    watcher.listeners.append(steps.append)
-    for is_client, data in writes:
-        end = SimpleNamespace(peer="db" if is_client else "web", connection_id=1, has_connected=is_client)
-        watcher("web" if is_client else "db", end, data)
-    return steps
+from tests.wire.watching import steps_of
 
 
 def command(*words):
@@ -36,17 +20,17 @@ def test_a_pipeline_is_one_step():
     assert (request.name, reply.name, reply.request) == ("HSET job:*; LPUSH jobs", request.name, request)
 
 
-def test_a_commit_names_the_first_change_of_its_transaction():
+def test_a_commit_names_the_changes_of_its_transaction():
     startup = (True, b"\0\0\0\x09\0\x03\0\0\0")
     statements = (b"BEGIN", b"select 1 for update skip locked", b"INSERT INTO orders VALUES (7, 'a')", b"COMMIT")
     *_, insert, commit = steps_of(startup, *((True, query(text)) for text in statements))
-    assert (insert.name, commit.commits) == ("INSERT INTO orders VALUES (?, ?)", "INSERT INTO orders")
+    assert (insert.name, *commit.changes) == ("INSERT INTO orders VALUES (?, ?)", "INSERT INTO orders")
 
 
 def test_an_http_reply_without_a_length_is_a_step():
     head = b"POST /v1/orders/17?x=1 HTTP/1.1\r\nHost: a\r\nIdempotency-Key: k\r\nContent-Length: 2\r\n\r\n"
     request, reply = steps_of((True, head), (True, b"{}"), (False, b"HTTP/1.0 201 OK\r\n\r\n"), (False, b"body"))
-    assert (request.name, bool(request.idempotency_key), reply.outcome) == ("POST /v1/orders/*", True, "201")
+    assert (request.name, "repeatable" in request.traits, reply.outcome) == ("POST /v1/orders/*", True, "201")
 
 
 def test_an_unknown_protocol_is_named_by_its_words_or_its_size():
@@ -58,7 +42,7 @@ def test_an_unknown_protocol_is_named_by_its_words_or_its_size():
     "written",
     [
         {"request": "COMMIT", "nth": 2, "node": "web/n1", "to": "db/n1", "from": "1s"},
-        {"reply": "GET /", "nth": 1},
+        {"reply": "GET /", "protocol": "HTTP", "nth": 1},
         {"call": "fsync", "file": "*", "nth": 1, "from": "5ms"},
     ],
 )
@@ -72,6 +56,7 @@ def test_a_trigger_is_written_as_it_was_read(written):
         ({"request": ""}, "expected the beginning of a request"),
         ({"request": "A", "reply": "A"}, "no key named 'reply'"),
         ({"reply": "A", "from": "soon"}, "from: "),
+        ({"reply": "A", "protocol": "sql"}, "protocol: expected one of HTTP, "),
         ({"reply": "A", "nth": 0}, "nth: "),
     ],
 )

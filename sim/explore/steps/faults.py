@@ -226,7 +226,9 @@ class StepFaults:
             awaited = sent = AwaitedStep(step.name, (step.node,))
             sent.kind = step.kind
             sent.to = (step.peer,)
-            sent.protocol = step.protocol
+            # Without a protocol, a trigger goes by the raw bytes, so it still fires when a later release decodes them.
+            if any(other.peer == step.peer and other.access is not Access.UNDECODED for other in steps):
+                sent.protocol = step.protocol
             sent.nth = sum(sent.matches(earlier) for earlier in own if earlier.peer == step.peer)
         awaited.from_ns = from_ns
         return dump_awaited(awaited)

@@ -34,7 +34,7 @@ class Direction:
         """Raise ValueError for a malformed frame."""
         for frame in self._reader.feed(data):
             handle(frame)
-        if self._passed_bytes or not (may_change or self._is_rewritten):
+        if self._passed_bytes or not self._has_settings or not (may_change or self._is_rewritten):
             self.pass_unread()
 
     def pass_unread(self) -> None:

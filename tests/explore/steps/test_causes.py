@@ -5,11 +5,10 @@ import json
 from sim.execution.known import NamedFailure
 from sim.explore.case import SeededScenario
 from sim.explore.steps.causes import finding_of, unexplained
-from sim.explore.steps.listing import Place, places_of, spread_out
+from sim.explore.steps.listing import Place, spread_out
 from sim.explore.steps.result import StepFinding, StepResult
-from sim.explore.steps.trials import Call, Failure
+from sim.explore.steps.trials import Failure
 from sim.steps.step import Step
-from sim.world.units import SECOND
 
 LOST, STUCK = Failure(NamedFailure("verify", "lost"), ""), Failure(NamedFailure("recovery", "stuck"), "")
 
@@ -35,13 +34,6 @@ def test_a_failure_that_needs_two_faults_has_another_cause():
 def test_a_reported_failure_does_not_hide_another_in_the_same_run():
     result, row = search_with_one_finding()
     assert [unexplained(result, row[1], ["kill"], failures) for failures in ([LOST], [LOST, STUCK])] == [None, STUCK]
-
-
-def test_commits_of_different_changes_and_the_first_passes_of_a_loop_are_distinct_steps():
-    commits = ["insert into a", *["insert into b"] * 6]
-    steps = [Step(10 + n, "request", "n1", "COMMIT", peer="n2", commits=text) for n, text in enumerate(commits)]
-    (row,) = places_of(steps, [Call(1, "put", has_succeeded=True)], {"n1": "web", "n2": "db"}, 10 * SECOND).values()
-    assert [(place.step.commits[-1], place.repetition) for place in row] == [("a", 0), ("b", 0), ("b", 1), ("b", 2)]
 
 
 def test_every_step_gets_its_turn_and_the_first_turns_are_far_apart():

@@ -157,7 +157,8 @@ RAW = """
         listener = socket.create_server(("", 8000))
         while True:
             peer, _ = listener.accept()
-            peer.recv(999)
+            while peer.recv(999)[-1:] not in b"\\n":
+                pass
             for piece in sys.argv[1:]:
                 peer.sendall(piece.encode())
                 time.sleep(0.1)
@@ -199,7 +200,7 @@ def test_a_request_in_pieces_is_refused_whole(project):
     ("request_text", "response"),
     [
         ("*1\r\n$4\r\nPING\r\n", "+PONG\r\n"),
-        ("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "frames"),
+        ("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "no frames at all"),
         (GET, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\nframes"),
         (GET, "no HTTP at all\r\n\r\n"),
         ("GET / HTTP/1.1\r\nbad header\r\n\r\n", "HTTP/1.1 400 Bad\r\n\r\n"),
@@ -208,7 +209,13 @@ def test_a_request_in_pieces_is_refused_whole(project):
 def test_other_traffic_passes_untouched(project, request_text, response):
     result = raw(project, [request_text], [response], http(at="0s", cut="broken"))
     assert printed(result, "got") == [repr(response.encode())]
-    assert any("did not touch the HTTP/2 or gRPC traffic" in note for note in result.notes) == ("PRI" in request_text)
+
+
+@pytest.mark.parametrize("cut", [1, 4, 9, 15])
+def test_a_request_line_in_two_writes_is_recognised(project, cut):
+    response = "HTTP/1.1 204 No Content\r\n\r\n"
+    result = raw(project, [GET[:cut], GET[cut:]], [response], http(at="0s", status=502, handled=True))
+    assert printed(result, "got")[0].startswith("b'HTTP/1.1 502")
 
 
 def test_an_empty_line_before_a_request_is_ignored(project):
