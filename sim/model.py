@@ -272,6 +272,8 @@ class Model:
 
     A model sets this if it gets the role after its release, so that older seeds keep their faults.
     """
+    server_software: str = ""
+    """The real server that its nodes run, such as `postgres`. It tells the checks of recorded requests what to read."""
     _origin: "Model | None" = field(default=None, repr=False, compare=False)
     """The model itself. `dataclasses.replace` passes it on, which tells a copy what it has inherited."""
 

@@ -37,7 +37,7 @@ RANKS = {
     "sim.recorded.files": 2,
     "sim.scenario": 3,
     "sim.recorded": 3.5,
-    "sim.programs.python.child.clients.rows": 0,
+    "sim.stores": 1,
     "sim.execution.baselines": 5,
     "sim.programs": 3,
     "sim.programs.containers": 2,

@@ -185,5 +185,6 @@ def recipe(
         validate=validate,
         runs="programs",
         default_role="store",
+        server_software=name,
         needs_only_majority=needs_only_majority,
     )

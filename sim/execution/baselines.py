@@ -6,6 +6,7 @@ from typing import Any
 
 from sim.recorded.footprints import Baseline, Observation
 from sim.recorded.judge import Judge
+from sim.recorded.logins import plan_of
 from sim.recorded.observe import EveryStateObserver, FinalStateObserver
 from sim.recorded.replay import replay_of
 from sim.scenario.folders import folders_near, local_or_bundled
@@ -54,14 +55,23 @@ def _learn(
 ) -> Baseline:
     folders = folders_near(str(local_or_bundled(fault_free.path)))
     observations: list[Observation] = []
-    for number, (observer, extra_ns) in enumerate(_RUNS):
+    plan = plan_of(fault_free.scenario, replay.options)
+    systems_read = None
+    while len(observations) < len(_RUNS):
+        number = len(observations)
+        observer_class, extra_ns = _RUNS[number]
         running = set_up(fault_free, (seed + number) % 2**63)
-        wait_ns = replay.options.quiet + extra_ns
-        seen = observer(running.world, running.scenario, folders, wait_ns).observation
-        observations.append(seen)
+        observer = observer_class(running.world, running.scenario, folders, replay.options.quiet + extra_ns, plan)
         running.finish()
+        seen = observer.observation
         seen.problem = seen.problem or running.limit_message
-        if seen.problem:
+        if observer.is_outdated or (observations and systems_read != plan.systems_to_read()):
+            observations.clear()  # all states must cover the same stores; each system can cause this only twice
+        elif seen.problem:
             return Baseline([seen], [], replay.options.ignore)
+        else:
+            observations.append(seen)
+        systems_read = plan.systems_to_read()
     *slow, final = observations
-    return Baseline(slow, [request.is_safe for request in replay.requests], replay.options.ignore, final.states[-1])
+    are_safe = [request.is_safe for request in replay.requests]
+    return Baseline(slow, are_safe, replay.options.ignore, final.states[-1], plan)

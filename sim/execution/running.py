@@ -44,6 +44,7 @@ from sim.scenario.schema import Scenario
 from sim.scenario.swarm import drawn_parameters, format_parameters, with_parameters
 from sim.scenario.user_modules import add_import_paths
 from sim.scenario.versions import spelt_out
+from sim.stores import READER_AGENT
 from sim.world.crash_site import ModelCrash, find_crash_site
 from sim.world.debuggers import ends_test_session
 from sim.world.garbage import infrequent_gc
@@ -51,8 +52,10 @@ from sim.world.guard import guarded
 from sim.world.kernel import OutOfEvents
 from sim.world.own_names import top_package
 from sim.world.printing import captured_output
+from sim.world.received import ReceivedRequest
 from sim.world.script import Step
 from sim.world.units import MILLION, MS, format_ns
+from sim.world.world import World
 
 if TYPE_CHECKING:
     from sim.programs.work import WorkWatch
@@ -464,7 +467,7 @@ class Running:
             exposure=() if exposure is None else exposure.by_system(),
             is_untested=is_untested,
             verify_start_ns=self._verify_start_ns,
-            requests=tuple(world.received),
+            requests=_requests_of_systems(world),
             broken_assumptions=tuple(note for _, note in assumptions),
             origin_ns=world.origin if self._has_begun else 0,
             warnings=(
@@ -546,7 +549,7 @@ class Running:
             given_up={row.op: row.given_up_ns for row in self.world.operations.rows if row.given_up_ns is not None},
             kinds=self.world.kinds_emitted,
             printed=self.world.printed,
-            requests=self.world.received,
+            requests=_requests_of_systems(self.world),
             has_lossy_network=bool(network.loss or network.corrupt or network.missing),
             clock_error_ns_max=abs(clock.offset) + abs(clock.drift) * self.world.now // MILLION,
         )
@@ -666,3 +669,10 @@ def _model_packages(deployments: Sequence[Deployment]) -> list[str]:
     """Return the models' top-level packages. `guarded` blocks real clocks and other nondeterminism in them."""
     tops = {top_package(deployment.model.build.__module__) for deployment in deployments}
     return sorted(tops)
+
+
+def _requests_of_systems(world: World) -> tuple[ReceivedRequest, ...]:
+    """Leave out the requests with which the simulator has read a store."""
+    return tuple(
+        request for request in world.received if not request.headers.get("user-agent", "").startswith(READER_AGENT)
+    )

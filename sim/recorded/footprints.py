@@ -8,6 +8,8 @@ The user has written no assertion, so whatever could differ for a harmless reaso
 * columns with the bookkeeping of retries and locks;
 * the values in columns of times and of generated ids, although it counts whether they are NULL;
 * a table that no request so far has changed, such as one of errors.
+
+`file_baseline.py` does the same for files and objects.
 """
 
 import re
@@ -18,8 +20,10 @@ from fnmatch import fnmatchcase
 from itertools import pairwise
 from typing import NamedTuple
 
-from sim.programs.python.child.clients.rows import ROWS_MAX, Tables
+from sim.recorded.file_baseline import FileBaseline
+from sim.recorded.logins import StorePlan
 from sim.recorded.shapes import Shape
+from sim.stores.contents import ROWS_MAX, Contents, Tables
 from sim.world.units import format_count
 
 Row = tuple[tuple[str, str], ...]
@@ -41,14 +45,14 @@ _ROWS_SHOWN, _ROW_LENGTH_MAX = 3, 200
 class Observation:
     """One fault-free run. `states` and `effects` have an entry before the first request, and one after each."""
 
-    states: list[Tables] = field(default_factory=list)
+    states: list[Contents] = field(default_factory=list)
     effects: list[Counter[str]] = field(default_factory=list)
     """The requests that external systems have carried out so far, by name."""
     shapes: list[Shape] = field(default_factory=list)
     """That of each reply."""
-    idle: Tables = field(default_factory=dict)
+    idle: Contents = field(default_factory=Contents)
     """The state after a further GET and a further wait."""
-    restarted: Tables = field(default_factory=dict)
+    restarted: Contents = field(default_factory=Contents)
     """The state after the services have then restarted."""
     problem: str = ""
     """Why the run could not be completed."""
@@ -60,20 +64,25 @@ class Difference(NamedTuple):
     variant: str
     request: int
     lines: tuple[str, ...]
+    ignored_by: str = "table or TABLE.COLUMN"
+    """What a user would list to exclude it."""
 
 
 class Baseline:
-    """What the stores hold after each number of requests. `brisk` is the final state at the pace of a judged run."""
+    """What the stores hold after each number of requests. `final` is the final state at the pace of a judged run."""
 
     def __init__(
         self,
         observations: Sequence[Observation],
         are_safe: Sequence[bool],
         ignore: Sequence[str],
-        brisk: Tables | None = None,
+        final: Contents | None = None,
+        plan: StorePlan | None = None,
     ) -> None:
-        self.problem = next((one.problem for one in observations if one.problem), "")
+        self.problem = next((seen.problem for seen in observations if seen.problem), "")
         self.observations = observations
+        self.plan = plan or StorePlan({})
+        """How the stores were read. A judged run must read them in the same way."""
         self.varying: list[str] = []
         """The tables that are left out because they vary without faults."""
         self.unmatched = [pattern for pattern in ignore if pattern != "*"]
@@ -86,26 +95,27 @@ class Baseline:
         self._ignore = ignore
         first = observations[0]
         same = [pair for other in observations[1:] for pair in zip(first.states, other.states, strict=True)]
-        for one in observations:
-            same += [(one.states[index], one.states[index + 1]) for index, safe in enumerate(are_safe) if safe]
-            same.append((one.states[-1], one.idle))
-        if brisk is not None:
-            same.append((first.states[-1], brisk))
-        restarts = [(one.idle, one.restarted) for one in observations]
-        for table in sorted({table for one in observations for state in one.states for table in state}):
-            self._learn(table, [(a.get(table, []), b.get(table, [])) for a, b in same], restarts)
-        self._states = [self._project(state) for state in first.states]
+        for seen in observations:
+            same += [(seen.states[index], seen.states[index + 1]) for index, safe in enumerate(are_safe) if safe]
+            same.append((seen.states[-1], seen.idle))
+        if final is not None:
+            same.append((first.states[-1], final))
+        restarts = [(seen.idle, seen.restarted) for seen in observations]
+        for table in sorted({table for seen in observations for state in seen.states for table in state.tables}):
+            self._learn(table, [(a.tables.get(table, []), b.tables.get(table, [])) for a, b in same], restarts)
+        self._states = [self._project(state.tables) for state in first.states]
+        self.files = FileBaseline([seen.states for seen in observations], same + restarts, self._is_ignored_file)
 
     def _learn(
         self,
         table: str,
         same: list[tuple[list[dict[str, str]], list[dict[str, str]]]],
-        restarts: list[tuple[Tables, Tables]],
+        restarts: list[tuple[Contents, Contents]],
     ) -> None:
         if self._is_ignored(table) or (":" in table and _BOOKKEEPING.search(table.rpartition(":")[2])):
             return
         # Rows that a restart loses are no noise, but a finding.
-        pairs = [(a.get(table, []), b.get(table, [])) for a, b in restarts]
+        pairs = [(a.tables.get(table, []), b.tables.get(table, [])) for a, b in restarts]
         same = same + [(before, after) for before, after in pairs if len(after) >= len(before)]
         if any(len(a) != len(b) or len(a) > ROWS_MAX for a, b in same):
             self.varying.append(table)
@@ -139,8 +149,15 @@ class Baseline:
         endings = [".".join(parts[start:]).lower() for start in range(len(parts))]
         patterns = [pattern for pattern in self._ignore if is_table or pattern != "*"]
         matching = [pattern for pattern in patterns if any(fnmatchcase(end, pattern.lower()) for end in endings)]
-        self.unmatched = [one for one in self.unmatched if one not in matching]
-        return bool(matching)
+        return self._mark_matched(matching)
+
+    def _is_ignored_file(self, name: str) -> bool:
+        return self._mark_matched([pattern for pattern in self._ignore if fnmatchcase(name, pattern)])
+
+    def _mark_matched(self, patterns: Sequence[str]) -> bool:
+        """Return whether there are any."""
+        self.unmatched = [pattern for pattern in self.unmatched if pattern not in patterns]
+        return bool(patterns)
 
     def _project(self, tables: Tables) -> State:
         return {
@@ -185,10 +202,29 @@ class Baseline:
         lines = (line for name in names for line in _describe(name, before[name], after[name], found[name]))
         return Difference(variant, request, tuple(lines))
 
+    def possibly_done(self, tables: Tables, sent: int, *, is_acknowledged: bool) -> list[int]:
+        """Return the numbers of completed requests that the tables and the reply allow, the higher one first."""
+        found = self._project(tables)
+        numbers = [sent] if is_acknowledged else [sent, sent - 1]
+        return [number for number in numbers if self._equals(found, self._states[number], sent)]
+
+    def compare_files(self, contents: Contents, sent: int, *, is_acknowledged: bool) -> Difference | None:
+        """Judge the files, once `compare` has accepted the tables. The tables decide which files must exist."""
+        numbers = self.possibly_done(contents.tables, sent, is_acknowledged=is_acknowledged)
+        missing = [self.files.missing(contents, done, sent) for done in numbers]
+        if not all(missing):
+            return None
+        changed = [table for table in self._columns if self._states[sent][table] != self._states[sent - 1][table]]
+        state = "as after the whole request" if numbers[0] == sent else "as before the request"
+        lines = (*(f"{table}: {state}" for table in changed), *missing[0])
+        if writer := self.files.earlier_writer(contents, sent):
+            return Difference("lost", writer, lines, "path")
+        return Difference("lost" if is_acknowledged and not changed else "half-done", sent, lines, "path")
+
     def doubled_effects(self, effects: Counter[str], sent: int) -> Iterator[str]:
         """Yield a line for each request that an external system has carried out more often than without faults."""
         for name, count in effects.items():
-            usual = {one.effects[sent][name] for one in self.observations}
+            usual = {seen.effects[sent][name] for seen in self.observations}
             if (
                 len(usual) == 1
                 and count > (expected := usual.pop()) > 0
@@ -218,7 +254,8 @@ def _has_doubled_number(before: Counter[Row], after: Counter[Row], found: Counte
 
 def _describe(table: str, before: Counter[Row], after: Counter[Row], found: Counter[Row]) -> Iterator[str]:
     if found == after:
-        yield from [f"{table}: as after the whole request"] if before != after else []
+        if before != after:
+            yield f"{table}: as after the whole request"
         return
     counts = f"{format_count(found.total(), 'row')}; {before.total():,} before the request, {after.total():,} after it"
     yield f"{table}: {counts}"

@@ -10,22 +10,24 @@ from functools import partial
 from typing import Any
 
 from sim.model import System
-from sim.programs.python.child.clients.rows import Tables
 from sim.programs.supervised import Supervised
 from sim.recorded.client import RecordedClient, RequestsJudged
 from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Procedure, note
 from sim.recorded.files import Recording, Reply, Request, read_recording
 from sim.recorded.footprints import Baseline, Difference
+from sim.recorded.logins import is_ignored, plan_of
 from sim.recorded.replay import Answer, Replay, replay_of, workload_of
 from sim.recorded.shapes import is_success, shape_of
-from sim.recorded.stores import find_stores
 from sim.scenario.deployment import REQUEST_CHECKS
 from sim.scenario.schema import Scenario
+from sim.stores.contents import Contents
+from sim.stores.table import SERVERS_BY_NAME
 from sim.world.node import Node
 from sim.world.units import SECOND, format_count, format_ns
 from sim.world.world import World
 
 _PROBES_MAX = 3
+_NAMES_MAX = 8
 _ALL_OR_NOTHING, _NO_DOUBLE_EFFECT, _ENDS, _HEALTHY = REQUEST_CHECKS
 _WORDS = {
     "half-done": (_ALL_OR_NOTHING, "is left half done"),
@@ -39,7 +41,8 @@ def put_replay(system: System[Any], scenario: Scenario) -> None:
     """Put the client on its node, in place of the model's own. It judges, unless the run observes."""
     _, options = workload_of(scenario)
     system.inputs.append(lambda: _files_of(read_recording(options.file, system.folders)))
-    kinds = sorted({store.kind for own in find_stores(scenario, options.stores).values() for store in own})
+    plan = plan_of(scenario, options)
+    kinds = sorted({access.server.name for accesses in plan.accesses.values() for access in accesses})
 
     def on_boot(client: RecordedClient) -> None:
         world = client._node._world
@@ -128,34 +131,36 @@ class Judge(Replay):
         usual_shapes = [seen.shapes[sent - 1] for seen in baseline.observations]
         is_acknowledged = reply is not None and is_success(shape_of(reply), usual_shapes)
         self._note_baseline(baseline)
-        tables, difference = yield from self._await_repair(baseline, sent, is_acknowledged=is_acknowledged)
+        contents, difference = yield from self._await_repair(baseline, sent, is_acknowledged=is_acknowledged)
         self._judge_effects(baseline, sent)
         if difference is not None:
             self._report_difference(difference, self.requests[sent - 1], answers[-1])
             return []
         self._report_no_difference(baseline, sent)
+        self._note_surplus_files(baseline, contents, sent, is_acknowledged=is_acknowledged)
         last_read = [request for request in self.requests[:sent] if request.is_safe][-1:]
         if is_acknowledged:
             return self.requests[sent:] or last_read
-        return self.requests[sent - 1 :] if baseline.is_before(tables, sent) else last_read
+        return self.requests[sent - 1 :] if baseline.is_before(contents.tables, sent) else last_read
 
     def _await_repair(
         self, baseline: Baseline, sent: int, *, is_acknowledged: bool
-    ) -> Procedure[tuple[Tables, Difference | None]]:
+    ) -> Procedure[tuple[Contents, Difference | None]]:
         """Read the stores until they are as without faults, or `within` has passed."""
         world = self._world
         deadline_ns = world.now + self.options.within
         pause_ns = 2 * SECOND
         while True:
             try:
-                tables = yield from self._stores.read()
+                contents = yield from self._stores.read(baseline.plan)
             except CannotReplay:
                 if world.now >= deadline_ns:
                     raise
             else:
-                difference = baseline.compare(tables, sent, is_acknowledged=is_acknowledged)
+                difference = baseline.compare(contents.tables, sent, is_acknowledged=is_acknowledged)
+                difference = difference or baseline.compare_files(contents, sent, is_acknowledged=is_acknowledged)
                 if difference is None or world.now >= deadline_ns:
-                    return tables, difference
+                    return contents, difference
             yield max(1, min(pause_ns, deadline_ns - world.now))
             pause_ns *= 2
 
@@ -165,7 +170,7 @@ class Judge(Replay):
         because = (
             f"{last.name} got {outcome}; {waited} after the recovery, the stores hold:",
             *difference.lines,
-            "if a difference is harmless, list its table or TABLE.COLUMN under `requests.ignore`",
+            f"if a difference is harmless, list its {difference.ignored_by} under `requests.ignore`",
         )
         name = self.requests[difference.request - 1].name
         check, words = _WORDS[difference.variant]
@@ -173,12 +178,20 @@ class Judge(Replay):
         self._verdicts.setdefault(_ALL_OR_NOTHING, RequestsJudged(_ALL_OR_NOTHING, "idle", f"{name} {words}"))
 
     def _report_no_difference(self, baseline: Baseline, sent: int) -> None:
-        if compared := baseline.changed_by(sent):
+        unreadable = [why for system, why in baseline.plan.unreadable.items() if not is_ignored(system, self.options)]
+        if unreadable:
+            self._conclude(_ALL_OR_NOTHING, "unknown", unreadable[0])
+            self._conclude(_NO_DOUBLE_EFFECT, "unknown", unreadable[0])
+        elif compared := baseline.changed_by(sent):
             self._conclude(_ALL_OR_NOTHING, "pass", f"{format_count(len(compared), 'table')} as without faults")
         elif baseline.changed_by(len(self.requests)):
             self._conclude(_ALL_OR_NOTHING, "idle", "the requests so far change no table")
         elif all(request.is_safe for request in self.requests) or "*" in self.options.ignore:
             self._conclude(_ALL_OR_NOTHING, "idle", "the requests only read, or all tables are ignored")
+        elif baseline.files.changed_by(sent):
+            self._conclude(_ALL_OR_NOTHING, "pass", "no file or object is missing or damaged")
+        elif baseline.files.changed_by(len(self.requests)):
+            self._conclude(_ALL_OR_NOTHING, "idle", "the requests so far change no file")
         else:
             advice = 'if the service keeps no data, write `requests.ignore: "*"`'
             self._conclude(_ALL_OR_NOTHING, "unknown", f"the requests change no table that can be compared; {advice}")
@@ -193,9 +206,32 @@ class Judge(Replay):
         else:
             self._conclude(_NO_DOUBLE_EFFECT, "idle", "the requests have no effect that can be counted")
 
+    def _note_surplus_files(self, baseline: Baseline, contents: Contents, sent: int, *, is_acknowledged: bool) -> None:
+        numbers = baseline.possibly_done(contents.tables, sent, is_acknowledged=is_acknowledged)
+        complete = [done for done in numbers if not baseline.files.missing(contents, done, sent)]
+        if groups := min((baseline.files.surplus(contents, done, sent) for done in complete), key=len):
+            note(self._world, "surplus", f"left behind, which fails no check: {_some_of(groups)}")
+
+    def _note_stores(self, baseline: Baseline) -> None:
+        for system, accesses in baseline.plan.accesses.items():
+            if not accesses and not is_ignored(system, self.options):
+                text = (
+                    f"{system} is not compared, except for databases that were found on its disk; "
+                    f"if it serves one of {', '.join(SERVERS_BY_NAME)}, give its URL under `requests.stores`"
+                )
+                note(self._world, f"store {system}", text)
+        if groups := baseline.files.changed_by(len(self.requests)):
+            note(self._world, "files", f"files and objects compared: {_some_of(groups)}")
+        if groups := baseline.files.left_out:
+            text = f"files not compared, because they are internal or vary without faults: {_some_of(groups)}"
+            note(self._world, "other files", text)
+
     def _note_baseline(self, baseline: Baseline) -> None:
         note(self._world, "compared", f"compared: {', '.join(baseline.changed_by(len(self.requests))) or 'no table'}")
-        if unmatched := [pattern for pattern in baseline.unmatched if " " not in pattern]:  # else it names a request
+        self._note_stores(baseline)
+        systems = {f"{system}.*" for system in self._scenario.systems}
+        # A pattern with a space names a request.
+        if unmatched := [pattern for pattern in baseline.unmatched if " " not in pattern and pattern not in systems]:
             note(self._world, "ignore", f"`requests.ignore` matches no table or column with {', '.join(unmatched)}")
         if left_out := baseline.columns_left_out():
             note(self._world, "columns", f"columns whose values are not compared: {', '.join(left_out)}")
@@ -224,6 +260,11 @@ class Judge(Replay):
             if answer.reply is None or answer.reply.status >= 400:
                 return
             yield self.options.every
+
+
+def _some_of(names: Sequence[str]) -> str:
+    shown = ", ".join(names[:_NAMES_MAX])
+    return shown if len(names) <= _NAMES_MAX else f"{shown} and {len(names) - _NAMES_MAX:,} more"
 
 
 def _excerpt(reply: Reply) -> list[str]:

@@ -56,7 +56,7 @@ class Replay(ABC):
         self._node = world.nodes[client_names(scenario)[0]]
         self._timeout_ns = entry.timeout if "timeout" in entry.model_fields_set else _TIMEOUT_NS
         self._session = Session()
-        self._stores = StoreReader(world, scenario, self.options.stores)
+        self._stores = StoreReader(world, scenario)
         self._driver = Driver(world, self._node, self._procedure(), self._timeout_ns)
         self._ports: list[int] = []  # those of the workload's system
         self._ended_at = 0  # the trace record that ended the latest request

@@ -1,22 +1,12 @@
 """The role of each system, which decides the faults that it gets. A scenario declares it, or it is inferred."""
 
 import re
-from typing import Final
 
 from sim.faults.fault import FAULTS
 from sim.faults.http import Http
 from sim.model import SystemRole, find_model
 from sim.scenario.deployment import server_names, servers_for_faults, software_of
 from sim.scenario.schema import Scenario, SystemEntry
-
-STORES: Final = frozenset((
-    "cassandra", "chroma", "clickhouse", "clickhouse-server", "cockroach", "couchdb", "cp-kafka", "dragonfly",
-    "elasticsearch", "etcd", "kafka", "keydb", "mariadb", "mariadbd", "meilisearch", "memcached", "milvus", "minio",
-    "mongo", "mongod", "mongodb", "mysql", "mysqld", "nats", "nats-server", "neo4j", "opensearch", "pgvector",
-    "postgis", "postgres", "postgresql", "qdrant", "rabbitmq", "rabbitmq-server", "redis", "redis-server",
-    "redis-stack-server", "redpanda", "timescaledb", "valkey", "valkey-server", "weaviate", "zookeeper",
-))  # fmt: skip
-"""The images and programs that are known to be databases or brokers."""
 
 
 def roles_of(scenario: Scenario) -> dict[str, SystemRole]:
@@ -41,12 +31,21 @@ def _inferred(scenario: Scenario, name: str) -> SystemRole:
 
 
 def _runs_a_known_store(entry: SystemEntry) -> bool:
-    """An image of a store is often used for its client tools, so a `command` that names a program decides."""
+    from sim.stores.table import ROLE_IMAGES  # a run of models does not load it
+
+    return program_of(entry) in ROLE_IMAGES
+
+
+def program_of(entry: SystemEntry) -> str:
+    """Return the name of a system's program or image, or "" if it is not known.
+
+    An image of a store is often used for its client tools, so a `command` that names a program decides.
+    """
     program = next(iter(words_of(entry, "command")), "")
     if program and not program.startswith("-"):
-        return program.rpartition("/")[2] in STORES
+        return program.rpartition("/")[2]
     image = str(entry.parameters.get("container", "")).partition("@")[0]
-    return re.split(r"[:.]", image.rpartition("/")[2])[0] in STORES and not words_of(entry, "entrypoint")
+    return "" if words_of(entry, "entrypoint") else re.split(r"[:.]", image.rpartition("/")[2])[0]
 
 
 def words_of(entry: SystemEntry, parameter: str) -> list[str]:

@@ -5,6 +5,7 @@ from collections import Counter
 import pytest
 
 from sim.recorded.footprints import Baseline, Observation
+from sim.stores.contents import Contents
 
 
 def stores(orders, parcels, balance, *, run=0, log=0):
@@ -21,7 +22,7 @@ def baseline(ignore=()):
     """Two orders and a GET, which adds to the log."""
     observations = []
     for run in (1, 2):
-        states = [stores(min(n, 2), min(n, 2), 100 - 10 * min(n, 2), run=run, log=n) for n in range(4)]
+        states = [Contents(stores(min(n, 2), min(n, 2), 100 - 10 * min(n, 2), run=run, log=n)) for n in range(4)]
         effects = [Counter({"bank: POST /pay": min(n, 2)}) for n in range(4)]
         observations.append(Observation(states, effects, idle=states[-1], restarted=states[-1]))
     return Baseline(observations, [False, False, True], ignore)
@@ -71,7 +72,7 @@ def test_a_time_that_is_missing_is_a_difference_although_its_value_is_none():
     def state(paid_at, locked_at="NULL"):
         return {"db.orders": [{"paid_at": paid_at, "locked_at": locked_at}]}
 
-    runs = [[state("NULL"), state(f"2027-01-01 00:00:0{run}")] for run in (1, 2)]
+    runs = [[Contents(state("NULL")), Contents(state(f"2027-01-01 00:00:0{run}"))] for run in (1, 2)]
     learned = Baseline([Observation(states, idle=states[-1], restarted=states[-1]) for states in runs], [False], ())
     assert learned.compare(state("2027-05-05 05:05:05", "2027-05-05 05:05:05"), 1, is_acknowledged=True) is None
     assert learned.compare(state("NULL"), 1, is_acknowledged=True).variant == "lost"
@@ -80,4 +81,7 @@ def test_a_time_that_is_missing_is_a_difference_although_its_value_is_none():
 
 def test_a_table_that_depends_on_the_pace_is_not_compared():
     brisk = stores(2, 1, 80, log=3)
-    assert Baseline(baseline().observations, [False, False, True], (), brisk).varying == ["db.log", "db.parcels"]
+    assert Baseline(baseline().observations, [False, False, True], (), Contents(brisk)).varying == [
+        "db.log",
+        "db.parcels",
+    ]

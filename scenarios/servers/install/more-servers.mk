@@ -11,7 +11,7 @@ LEDGER   := scenarios/services/cometbft
 
 .PHONY: more-servers reported-servers pipeline cometbft
 
-more-servers: $(patsubst %,$(MORE)/%/.ready,kafka mysql mongodb rabbitmq pgvector)  ## needs Java 17, Maven and micromamba
+more-servers: $(patsubst %,$(MORE)/%/.ready,kafka mysql mongodb rabbitmq pgvector seaweedfs)  ## needs Java 17, Maven and micromamba
 
 reported-servers: $(patsubst %,$(MORE)/%/.ready,etcd-3.4.16 valkey nats-2.12.1)  ## the versions of public bug reports; needs Go too
 
@@ -23,6 +23,7 @@ cometbft:  ## build the example on CometBFT; needs Go
 PACKAGES_mysql       := mysql-server=9.6.0 mysql-client=9.6.0
 PACKAGES_mongodb     := mongodb=8.0.23
 PACKAGES_pgvector    := postgresql=18 pgvector=0.8.1
+PACKAGES_seaweedfs   := seaweedfs=4.18
 PACKAGES_etcd-3.4.16 := etcd=3.4.16
 PACKAGES_valkey      := valkey-server=9.1.0
 

@@ -88,7 +88,13 @@ class FileSystem:
     # Content. `name` is the file's current name, or its last one.
 
     def open(self, inode: Inode) -> None:
-        self.disk.volume.opened[inode] += 1
+        volume = self.disk.volume
+        if inode not in volume.opened:
+            volume.first_opens[inode.number] += 1
+        volume.opened[inode] += 1
+
+    def on_append(self, inode: Inode) -> None:
+        self.disk.volume.appended.add(inode.number)
 
     def close(self, inode: Inode) -> None:
         opened = self.disk.volume.opened

@@ -195,6 +195,8 @@ class Storage:
         start = file.inode.size if offset < 0 else offset
         if start + len(data) > _FILE_BYTES_MAX:
             return (errno.EFBIG,)
+        if offset < 0:
+            self._files.on_append(file.inode)
         count = self._files.write(file.inode, file.name, start, data)
         self._touch(file.inode)
         return [start, count]

@@ -41,6 +41,10 @@ class Volume:
         """The files that may have a pending `Resize`."""
         self.opened: Counter[Inode] = Counter()
         """How often each file is open. It keeps its blocks that long, even without a name."""
+        self.first_opens: Counter[int] = Counter()
+        """By inode number, how often a file was opened while no program had it open."""
+        self.appended: set[int] = set()
+        """The inode numbers of the files that were written with O_APPEND."""
         self.committed = 0
         """The serial below which syncs have committed the journal, or would have if there were one."""
         self.sync_errors: Counter[Inode] = Counter()

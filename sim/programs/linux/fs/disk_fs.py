@@ -341,6 +341,9 @@ class DiskFile(Regular):
     def on_open(self) -> None:
         self._system.files.open(self._inode)
 
+    def on_append(self) -> None:
+        self._system.files.on_append(self._inode)
+
     def on_close(self) -> None:
         self._system.files.close(self._inode)
         self.free_if_unused()

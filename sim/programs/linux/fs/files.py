@@ -130,6 +130,8 @@ class RegularFile(StoredFile):
             return 0
         start = self.node.size() if self.flags & os.O_APPEND else self.position if offset is None else offset
         self._check_alignment(start, len(data))
+        if self.flags & os.O_APPEND:
+            self.node.on_append()
         count = self.node.write(start, data[: _check_size(thread, start + 1) - start])
         self.node.touch(self.kernel.clock.realtime())
         self.report(inotify.IN_MODIFY)

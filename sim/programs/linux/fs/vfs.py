@@ -144,6 +144,9 @@ class VNode:
     def on_open(self) -> None:
         """Count an open file."""
 
+    def on_append(self) -> None:
+        """Record a write with O_APPEND."""
+
     def on_close(self) -> None:
         """Undo `on_open`."""
 

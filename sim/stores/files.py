@@ -1,0 +1,69 @@
+"""The files on a node's disk.
+
+Only a file that a program writes as a whole and then closes, such as an upload or a document, can be compared by its
+bytes. All others are marked as internal.
+"""
+
+import re
+import zlib
+from collections.abc import Set
+from typing import TYPE_CHECKING
+
+from sim.stores.contents import Contents, File
+from sim.stores.sqlite import is_sqlite_file
+from sim.stores.store import DiskReader
+
+if TYPE_CHECKING:
+    from sim.world.node import Node
+
+_DISPOSABLE_FOLDER = re.compile(r"(?i)(.*[\W_])?(logs?|te?mp|(py)?caches?|thumb(nail)?s|sessions?|locks?)([\W_].*)?")
+_DISPOSABLE_NAME = re.compile(
+    r"(?i)(.*[\W_])?(log|te?mp|cache|thumb(nail)?|pid|lock)([\W_].*)?|.*\.(pyc|bak|old|swp|part|prom)|.*~"
+)
+_RUNTIME_FOLDERS = ("/run/", "/var/run/")
+_DATABASE_NAME = re.compile(r"(?i).*\.(db|mdb|ldb|sst|wal|vlog|rdb|aof|bolt|duckdb|dir|pag)")
+_DATABASE_MARKER = re.compile(r"MANIFEST(-\d+)?|WiredTiger|PG_VERSION|segments_\w+|data_level0\.bin|index_meta\.json")
+"""Files that mark the folder of LevelDB and its relatives, WiredTiger, PostgreSQL, Lucene, hnswlib and Bleve."""
+_VARYING_TEXT = re.compile(rb"""(?i)\d\d:\d\d|\b(attempts?|retries|tries)["']? ?[:=]""")
+"""A time or a count of retries may be the same in all fault-free runs, and still differ after a fault."""
+_TEXT_BYTES_MAX = 1 << 16
+
+
+def is_disposable(path: str) -> bool:
+    """Whether a path is named like a log, a cache, a lock or a temporary file."""
+    *folders, name = path.split("/")
+    return bool(_DISPOSABLE_NAME.fullmatch(name)) or any(map(_DISPOSABLE_FOLDER.fullmatch, folders))
+
+
+class FileReader(DiskReader):
+    """Reads the page cache, as a program would."""
+
+    reads_only_applications = True
+
+    def read(self, node: "Node", facts: Set[str]) -> Contents:  # noqa: ARG002
+        volume = node.disk.volume
+        paths = [path for path in sorted(volume.files) if not path.endswith("/") and not is_sqlite_file(volume, path)]
+        databases = {_folder_of(path) for path in paths if _DATABASE_MARKER.fullmatch(path.rpartition("/")[2])}
+        internal_folders = (*_RUNTIME_FOLDERS, *filter(None, databases))  # the top folder has unrelated subfolders
+        files = []
+        for path in paths:
+            inode = volume.files[path]
+            is_internal = (
+                inode in volume.opened
+                or inode.number in volume.appended
+                or is_disposable(path)
+                or _DATABASE_NAME.fullmatch(path) is not None
+                or path.removesuffix(".dat") + ".dir" in volume.files  # Python's dbm and shelve
+                or _folder_of(path) in databases
+                or path.startswith(internal_folders)
+            )
+            files.append(File(path, inode.size, _digest_of(inode.cached), is_internal))
+        return Contents(files={"files": files})
+
+
+def _folder_of(path: str) -> str:
+    return path[: path.rfind("/") + 1]
+
+
+def _digest_of(content: bytearray) -> str:
+    return "" if _VARYING_TEXT.search(content, 0, _TEXT_BYTES_MAX) else f"{zlib.crc32(content):08x}"

@@ -1,0 +1,72 @@
+"""MongoDB: each collection is a table, each document a row, and each nested field a column such as `address.city`."""
+
+from collections.abc import Iterator, Mapping
+from contextlib import closing
+from typing import Any, Final
+from urllib.parse import parse_qsl
+
+from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell
+from sim.stores.store import TIMEOUT_S, Login, Server, Settings
+
+_SERVER_DATABASES = ("admin", "config", "local")
+_ELEMENTS_MAX = 50
+"""A longer array, such as an embedding, is one cell."""
+
+
+def logins(address: Login, settings: Settings) -> Iterator[Login]:
+    variables = settings.variables
+    for prefix in ("MONGO_INITDB_ROOT", "MONGODB_INITDB_ROOT"):
+        if user := variables.get(f"{prefix}_USERNAME"):
+            yield address._replace(user=user, password=variables.get(f"{prefix}_PASSWORD", ""))
+    if password := variables.get("MONGODB_ROOT_PASSWORD"):
+        yield address._replace(user=variables.get("MONGODB_ROOT_USER", "root"), password=password)
+    yield address
+
+
+def read(pymongo: Any, login: Login) -> Contents:
+    """Read the one member that the login names, even if it is a secondary."""
+    query = dict(parse_qsl(login.target.partition("?")[2]))
+    client = pymongo.MongoClient(
+        login.host,
+        login.port,
+        username=login.user or None,
+        password=login.password or None,
+        authSource=query.get("authSource") or login.database or "admin",
+        directConnection=True,
+        serverMonitoringMode="poll",
+        timeoutMS=TIMEOUT_S * 1000,
+        datetime_conversion="DATETIME_AUTO",
+    )
+    tables = Tables()
+    with closing(client):
+        for database in sorted(set(client.list_database_names()).difference(_SERVER_DATABASES)):
+            for name in sorted(client[database].list_collection_names(filter={"type": {"$ne": "view"}})):
+                if not name.startswith("system."):
+                    documents = client[database][name].find(limit=ROWS_MAX + 1)
+                    tables[f"{database}.{name}"] = [dict(cells_of(document)) for document in documents]
+    return Contents(tables)
+
+
+def cells_of(document: Mapping[Any, object], prefix: str = "") -> Iterator[tuple[str, str]]:
+    """Each nested value gets its own column, so that a time or an id does not hide the values beside it."""
+    for key, value in document.items():
+        column = f"{prefix}{key}"
+        if isinstance(value, dict) and value:
+            yield from cells_of(value, f"{column}.")
+        elif isinstance(value, list) and 0 < len(value) <= _ELEMENTS_MAX:
+            yield from cells_of(dict(enumerate(value)), f"{column}.")
+        else:
+            yield column, as_cell(value)
+
+
+SERVER: Final = Server(
+    name="MongoDB",
+    pattern="mongo",
+    images=("mongodb-community-server", "percona-server-mongodb"),
+    role_images=("mongo", "mongod", "mongodb"),
+    port=27017,
+    library="pymongo",
+    read=read,
+    example_url="mongodb://USER:PASSWORD@{address}/?authSource=admin",
+    logins=logins,
+)
