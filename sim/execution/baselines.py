@@ -50,6 +50,14 @@ def give_baseline(
     replay.baseline = kept[seed]
 
 
+def answering_systems(world: World) -> list[str]:
+    """Return the workload's system, if the world's baseline shows that its first request succeeds without faults."""
+    replay = replay_of(world)
+    if not isinstance(replay, Judge) or replay.baseline is None or replay.baseline.problem:
+        return []
+    return [replay.system] if replay.baseline.observations[0].statuses[0] < 400 else []
+
+
 def _learn(
     replay: Judge, fault_free: LoadedScenario, seed: int, set_up: Callable[[LoadedScenario, int], Any]
 ) -> Baseline:

@@ -43,6 +43,8 @@ class ProgramPhases:
     def __init__(self, world: World, scenario: Scenario, systems: Sequence[System[Any]], seed: int) -> None:
         self._world, self._scenario, self._seed = world, scenario, seed
         self._judged = [system for system in systems if system.must_recover]
+        self.known_to_work: Sequence[str] = ()
+        """The systems that have answered in a fault-free run, so that `recover` need not make another."""
         self._verdict: Verdict | None = None
         self._notes: list[tuple[str, str]] = []
         self._composer: Composer | None = None
@@ -185,6 +187,8 @@ class ProgramPhases:
         recovery = self._recovery(faults, self._scenario.recovery.within)
         jobs = self._job_servers()  # these may rightly run for longer than the duration
         broken = [name for name in recovery.never_worked() if name not in jobs]
+        if faults and all(name in self.known_to_work for name in broken):
+            broken = []
         if broken and (faults or recovery.any_lacks_a_sign(broken)):
             with without_faults() as calm:
                 broken = calm._not_working(broken)

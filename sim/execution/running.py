@@ -315,13 +315,15 @@ class Running:
             return
         world.is_halted = False  # a violation at the very end has stopped nothing
         world.in_epilogue = True
+        if recorded_workload(scenario) is not None:
+            from sim.execution.baselines import answering_systems, give_baseline  # most scenarios have no need of it
+
+            give_baseline(world, self._loaded, self.seed, partial(Running, keep_trace=False, checks_enabled=False))
+            if self._programs is not None:
+                self._programs.known_to_work = answering_systems(world)
         if scenario.recovery.wait == "before-verify":
             self._recover()
         self._verify_start_ns = world.now
-        if recorded_workload(scenario) is not None:
-            from sim.execution.baselines import give_baseline  # most scenarios have no need of it
-
-            give_baseline(world, self._loaded, self.seed, partial(Running, keep_trace=False, checks_enabled=False))
         with self._simulating():
             world.run_epilogues(scenario.limits.events)
 

@@ -50,6 +50,7 @@ class Observation:
     """The requests that external systems have carried out so far, by name."""
     shapes: list[Shape] = field(default_factory=list)
     """That of each reply."""
+    statuses: list[int] = field(default_factory=list)
     idle: Contents = field(default_factory=Contents)
     """The state after a further GET and a further wait."""
     restarted: Contents = field(default_factory=Contents)

@@ -71,6 +71,7 @@ class EveryStateObserver(Observer):
             if reply is None:
                 raise CannotReplay(f"{request.place}: without faults, {request.name} gets {error}")
             self.observation.shapes.append(shape_of(reply))
+            self.observation.statuses.append(reply.status)
             yield self.options.every if request.is_safe else self._quiet_ns
             yield from self._add_state()
         yield from self._send(replace(self.requests[-1], method="GET", body=""))  # it shows the access logs

@@ -52,7 +52,7 @@ class Replay(ABC):
         self._world = world
         self._scenario = scenario
         self._roles = roles_of(scenario)
-        self._system = entry.system or next(iter(scenario.systems))
+        self.system = entry.system or next(iter(scenario.systems))
         self._node = world.nodes[client_names(scenario)[0]]
         self._timeout_ns = entry.timeout if "timeout" in entry.model_fields_set else _TIMEOUT_NS
         self._session = Session()
@@ -94,19 +94,19 @@ class Replay(ABC):
         named = (name for name, entry in systems.items() if parts.hostname in (name.lower(), *entry.aliases))
         if system := next(named, None) if parts.hostname not in LOCAL_HOSTS else None:
             return system.lower(), port
-        host = hostname(self._system)
+        host = hostname(self.system)
         ports = self._ports
         if self.options.port or port in ports or len(ports) == 1:
             return host, self.options.port or (port if port in ports else ports[0])
         found = f"listens on {', '.join(map(str, ports))}" if ports else "listens on no port"
-        raise CannotReplay(f"{request.place} is for port {port}, but {self._system} {found}; give `requests.port`")
+        raise CannotReplay(f"{request.place} is for port {port}, but {self.system} {found}; give `requests.port`")
 
     def _await_service(self) -> Procedure[None]:
         """A service without a sign of readiness may still be starting."""
         deadline_ns = self._world.now + self._scenario.limits.start
-        while not self._listening(self._system) and self._world.now < deadline_ns:
+        while not self._listening(self.system) and self._world.now < deadline_ns:
             yield POLL_NS
-        self._ports = self._listening(self._system)
+        self._ports = self._listening(self.system)
 
     def _send(self, recorded: Request) -> Procedure[Answer]:
         try:
