@@ -14,6 +14,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 
 from sim.stores.contents import Contents, File
+from sim.stores.files import is_disposable
 from sim.world.units import format_count
 
 _GENERATED = re.compile(r".*\d.*|[a-f]{1,2}")
@@ -37,6 +38,7 @@ class FileBaseline:
         self._stable_words = set.intersection(*(set(_words_in(states)) for states in runs))
         self._group_names: dict[tuple[str, str], str | None] = {}
         self._states = [self._grouped(state) for state in runs[0]]
+        self._other_states = [self._grouped(state) for state in runs[-1]]
         self._views: dict[str, Callable[[File], str]] = {}  # what is compared of the files in each group
         self.left_out: list[str] = []
         """The groups that change, but are not compared."""
@@ -104,6 +106,27 @@ class FileBaseline:
         found = self._grouped(contents)
         expected = self._states[done]
         return [group for group in self.changed_by(sent) if len(found.get(group, ())) > len(expected.get(group, ()))]
+
+    def has_begun_only_file(self, contents: Contents, sent: int) -> bool:
+        """Whether request `sent` writes just one file, under a name that a client can know, and that name exists.
+
+        Nothing else can mark such a file as complete, so it must not exist with part of its content.
+        """
+        written = self._written_by(self._states, sent)
+        if len(written) != 1 or written != self._written_by(self._other_states, sent):
+            return False
+        ((group, path),) = written
+        return any(file.path == path for file in self._grouped(contents).get(group, ()))
+
+    @staticmethod
+    def _written_by(states: Sequence[Groups], number: int) -> set[tuple[str, str]]:
+        """Return groups and paths. An embedded database counts, because it may hold the index of the other files."""
+        return {
+            (group, file.path)
+            for group, files in states[number].items()
+            for file in set(files).difference(states[number - 1].get(group, ()))
+            if not is_disposable(file.path)
+        }
 
     def earlier_writer(self, contents: Contents, sent: int) -> int | None:
         """Return the number of an earlier request whose file is gone, although request `sent` does not touch it."""

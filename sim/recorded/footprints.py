@@ -213,9 +213,11 @@ class Baseline:
         """Judge the files, once `compare` has accepted the tables. The tables decide which files must exist."""
         numbers = self.possibly_done(contents.tables, sent, is_acknowledged=is_acknowledged)
         missing = [self.files.missing(contents, done, sent) for done in numbers]
-        if not all(missing):
-            return None
         changed = [table for table in self._columns if self._states[sent][table] != self._states[sent - 1][table]]
+        if not all(missing):
+            may_have_row = bool(changed) or len(self.plan.systems_to_read()) < len(self.plan.accesses)
+            if may_have_row or not missing[0] or not self.files.has_begun_only_file(contents, sent):
+                return None
         state = "as after the whole request" if numbers[0] == sent else "as before the request"
         lines = (*(f"{table}: {state}" for table in changed), *missing[0])
         if writer := self.files.earlier_writer(contents, sent):

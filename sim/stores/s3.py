@@ -11,14 +11,17 @@ from contextlib import closing
 from functools import cache
 from os.path import commonprefix
 from typing import Any, Final
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import parse_qsl
 
 from sim.stores import READER_AGENT
 from sim.stores.contents import Contents, File
 from sim.stores.files import is_disposable
 from sim.stores.store import TIMEOUT_S, Login, Server
 
-_CREDENTIAL = re.compile(r"Credential=(?P<key>[^/\s]+)/\d{8}/(?P<region>[\w-]*)/s3/aws4_request")
+_CREDENTIAL = re.compile(
+    r"(?:^\S+ [^\s?]*\?(?:[^\s?]*&)?X-Amz-|AWS4-HMAC-SHA256 )"
+    r"Credential=(?P<key>[^/\s]+)/\d{8}/(?P<region>[\w-]*)/s3/aws4_request"
+)
 """The scope of a Signature Version 4, in the `Authorization` header or in a presigned URL."""
 _REQUEST_LINE = re.compile(rb"[A-Z]+ \S+ HTTP/1\.[01]\r\n")
 _SECRET_NAME = re.compile(r"(?i)secret|password")
@@ -31,7 +34,7 @@ _ANY_SECRET = "unknown"
 def logins_from_request(address: Login, request: bytes, variables: Sequence[Mapping[str, str]]) -> Iterator[Login]:
     if not _REQUEST_LINE.match(request):
         return
-    head = unquote(request.partition(b"\r\n\r\n")[0].decode("latin-1"))
+    head = request.partition(b"\r\n\r\n")[0].decode("latin-1").replace("%2F", "/")
     if scope := _CREDENTIAL.search(head):
         for secret in (*_secrets_for(scope["key"], variables), _ANY_SECRET):
             yield address._replace(user=scope["key"], password=secret, target=f"/?region={scope['region']}")

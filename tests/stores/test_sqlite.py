@@ -42,6 +42,7 @@ CASES = {
 }
 
 
+@pytest.mark.always(only_in_ci=True)
 @pytest.mark.parametrize("case", CASES)
 @pytest.mark.parametrize("kind", ["main", "command"])
 def test_the_reader_agrees_with_the_program(shared_project, kind, case):
@@ -63,3 +64,33 @@ def test_the_reader_agrees_with_the_program(shared_project, kind, case):
     facts, _ = run([], set())
     _, rows = run([{"at": "1500ms", "for": "1s", "disk": {"nodes": "n1", "failing-fsync": 1}}], facts)
     assert "".join(row["name"] for row in rows) == expected
+
+
+SERVICE = """
+import sqlite3
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+database = sqlite3.connect("app.db", isolation_level=None)
+database.executescript("pragma journal_mode=wal; pragma synchronous=full; create table if not exists items (name)")
+
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        try:
+            database.execute("insert into items values ('a')")
+        finally:
+            self.send_response_only(204)
+            self.end_headers()
+
+HTTPServer(("0.0.0.0", 8000), Handler).serve_forever(3600)
+"""
+
+
+@pytest.mark.always(only_in_ci=True)
+def test_a_service_that_acknowledges_a_failed_commit_loses_it(shared_project):
+    shared_project.write(careless=SERVICE)
+    (shared_project.folder / "add.sh").write_text("curl -X POST localhost:8000/items\n")
+    fault = {"at": "400ms", "for": "1s", "disk": {"nodes": "n1", "failing-fsync": 1}}
+    run = shared_project.run(
+        version=3, systems={"app": system(main="careless")}, workload={"requests": "add.sh"}, faults=[fault]
+    )
+    assert [failed.variant for failed in run.failed] == ["POST /items: lost"]
