@@ -15,7 +15,7 @@ from sim.recorded.client import RecordedClient, RequestsJudged
 from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Procedure, note
 from sim.recorded.files import Recording, Reply, Request, read_recording
 from sim.recorded.footprints import Baseline, Difference
-from sim.recorded.logins import is_ignored, plan_of
+from sim.recorded.logins import ignore_entry_of, is_ignored, plan_of
 from sim.recorded.replay import Answer, Replay, replay_of, workload_of
 from sim.recorded.shapes import is_success, shape_of
 from sim.scenario.deployment import REQUEST_CHECKS
@@ -229,7 +229,7 @@ class Judge(Replay):
     def _note_baseline(self, baseline: Baseline) -> None:
         note(self._world, "compared", f"compared: {', '.join(baseline.changed_by(len(self.requests))) or 'no table'}")
         self._note_stores(baseline)
-        systems = {f"{system}.*" for system in self._scenario.systems}
+        systems = set(map(ignore_entry_of, self._scenario.systems))
         # A pattern with a space names a request.
         if unmatched := [pattern for pattern in baseline.unmatched if " " not in pattern and pattern not in systems]:
             note(self._world, "ignore", f"`requests.ignore` matches no table or column with {', '.join(unmatched)}")

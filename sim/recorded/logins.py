@@ -46,8 +46,13 @@ class StorePlan:
         return [system for system, accesses in self.accesses.items() if accesses and system not in self.unreadable]
 
 
+def ignore_entry_of(system: str) -> str:
+    """Return the entry of `requests.ignore` for a whole store. `db.*` would also match the tables of `app.db`."""
+    return f"store:{system}"
+
+
 def is_ignored(system: str, options: RequestsEntry) -> bool:
-    return "*" in options.ignore or f"{system}.*" in options.ignore
+    return "*" in options.ignore or ignore_entry_of(system) in options.ignore
 
 
 def plan_of(scenario: Scenario, options: RequestsEntry) -> StorePlan:
@@ -65,7 +70,9 @@ def plan_of(scenario: Scenario, options: RequestsEntry) -> StorePlan:
             found += _from_settings(scenario, name, server_of_image(program_of(scenario.systems[name])))
     accesses: dict[str, list[Access]] = {name: [] for name in stores}
     for name, access in dict.fromkeys(found):
-        if access.server.is_read_if_ignored or not is_ignored(name, options):
+        if ignore_entry_of(name) in options.ignore:
+            continue
+        if access.server.is_read_if_ignored or "*" not in options.ignore:
             accesses.setdefault(name, []).append(access)
     return StorePlan(accesses)
 
@@ -127,7 +134,9 @@ class StoreDetector:
         if end.has_connected:
             self._requests[key] = request + data[: _REQUEST_BYTES_MAX - len(request)]
         elif request and isinstance(end, Connection):
-            self._recognise(node.system, Login(hostname(writer), end.local_port, uses_tls=uses_tls), request)
+            # A stub's gateway decrypts only the connections to one of the stub's names.
+            host = self._world.setting.programs.https[node.system][0] if uses_tls else hostname(writer)
+            self._recognise(node.system, Login(host, end.local_port, uses_tls=uses_tls), request)
 
     def _recognise(self, system: str, address: Login, request: bytes) -> None:
         if self._plan.accesses.get(system) or is_ignored(system, self._options):

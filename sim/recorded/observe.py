@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from sim.recorded.driver import CannotReplay, Procedure
 from sim.recorded.footprints import Observation
-from sim.recorded.logins import StoreDetector, StorePlan
+from sim.recorded.logins import StoreDetector, StorePlan, ignore_entry_of
 from sim.recorded.replay import Replay
 from sim.recorded.shapes import shape_of
 from sim.recorded.stores import UnreadableServer
@@ -44,7 +44,7 @@ class Observer(Replay):
             system = error.system
             server, login = self._plan.accesses[system][0]
             example = server.example_url.format(address=f"{system.lower()}:{login.port}")
-            advice = f'to go without it, add "{system}.*" to `requests.ignore`'
+            advice = f'to go without it, add "{ignore_entry_of(system)}" to `requests.ignore`'
             self._plan.unreadable[system] = f"{error}, such as {example}; {advice}"
             raise
 

@@ -305,7 +305,7 @@ class RequestsEntry(Section):
     """The delay between a reply and the next request, which lets background work finish."""
     ignore: Names = ()
     """Data to exclude from the comparison with the fault-free run. Each glob matches tables, ``TABLE.COLUMN``, Redis
-    keys, paths of files and objects, a store (``SYSTEM.*``), or requests to a stub (``SYSTEM.POST /path``).
+    keys, paths of files and objects, a store (``store:SYSTEM``), or requests to a stub (``SYSTEM.POST /path``).
     """
     stores: Names = ()
     """Connection URLs with credentials, such as ``postgresql://user:password@db/shop``. They are needed only if the

@@ -80,7 +80,7 @@ def _client(sessions: Any, login: Login) -> Any:
         "s3",
         region_name=query.get("region", "us-east-1"),
         endpoint_url=f"{'https' if login.uses_tls or login.port == 443 else 'http'}://{login.host}:{login.port}",
-        verify=False,  # the server is a simulated node, and its certificate is for another name
+        verify=False,  # the server is a simulated node, and may have a self-signed certificate
         aws_access_key_id=login.user,
         aws_secret_access_key=login.password,
         config=config,

@@ -58,7 +58,7 @@ class Server:
     logins_from_request: Callable[[Login, bytes, Sequence[Mapping[str, str]]], Iterator[Login]] | None = None
     """Takes an address, the start of a request to it and each system's variables. Yields nothing for other stores."""
     is_read_if_ignored: bool = False
-    """Set for the stores that release 0.4.0 always read, because that traffic is part of a run's fingerprint."""
+    """Whether it is read despite `ignore: "*"`. Release 0.4.0 did that, and the traffic is part of a fingerprint."""
 
 
 class DiskReader(ABC):

@@ -73,7 +73,7 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
     def do_POST(self):
-        name = secrets.token_urlsafe(6)
+        name = secrets.token_urlsafe(9)
         if STORE == "mongodb":
             add_to_mongodb(name)
         else:

@@ -118,4 +118,4 @@ def test_a_bucket_whose_secret_is_unknown_is_no_pass_and_the_advice_works(upload
     assert "SignatureDoesNotMatch" in found.detail
     assert "s3://ACCESS_KEY:SECRET_KEY@db:8333/BUCKET" in found.detail
     assert upload("seaweedfs", {"BROKEN": "1"}, stores="s3://app:sesame@db:8333/uploads").verdict == "fail"
-    assert upload("seaweedfs", {"BROKEN": "1"}, ignore="db.*").verdict == "pass"
+    assert upload("seaweedfs", {"BROKEN": "1"}, ignore="store:db").verdict == "pass"
