@@ -1,6 +1,7 @@
 """Finds the servers that hold a scenario's data, and the logins to try for each."""
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
@@ -15,13 +16,14 @@ from sim.scenario.roles import program_of, roles_of, words_of
 from sim.scenario.schema import RequestsEntry, Scenario, SystemEntry
 from sim.stores.store import Login, Server, Settings
 from sim.stores.table import SERVERS, server_matching, server_of_image
+from sim.wire.conversation import Conversation
+from sim.wire.http import HttpRequest
 from sim.world.world import ConnectionEnd, World
 
 _URL = re.compile(
     r"(?P<scheme>[a-z][\w+]*)://(?:(?P<user>[^:@/\s]*)(?::(?P<password>[^@\s]*))?@)?(?P<host>[\w.-]+)(?::(?P<port>\d+))?"
     r"(?=(?P<target>\S*))(?:/(?P<database>[\w-]*))?"
 )
-_REQUEST_BYTES_MAX = 8_192
 
 
 class Access(NamedTuple):
@@ -120,7 +122,7 @@ class StoreDetector:
         self._options = options
         self._plan = plan
         self._variables = [_variables_of(entry) for entry in scenario.systems.values()]
-        self._requests: dict[tuple[int, bool], bytes] = {}  # the start of each connection's unanswered request
+        self._conversations: defaultdict[tuple[int, bool], Conversation] = defaultdict(Conversation)
         world.write_observers.append(partial(self._on_write, uses_tls=False))
         world.plain_text_observers.append(partial(self._on_write, uses_tls=True))
 
@@ -129,18 +131,18 @@ class StoreDetector:
         peer = self._world.nodes.get(end.peer)
         if peer is None or node.is_client or peer.is_client or peer.system == node.system:
             return
-        key = (end.connection_id, uses_tls)
-        request = self._requests.pop(key, b"")
-        if end.has_connected:
-            self._requests[key] = request + data[: _REQUEST_BYTES_MAX - len(request)]
-        elif request and isinstance(end, Connection):
-            # A stub's gateway decrypts only the connections to one of the stub's names.
-            host = self._world.setting.programs.https[node.system][0] if uses_tls else hostname(writer)
-            self._recognise(node.system, Login(host, end.local_port, uses_tls=uses_tls), request)
-
-    def _recognise(self, system: str, address: Login, request: bytes) -> None:
-        if self._plan.accesses.get(system) or is_ignored(system, self._options):
+        system = peer.system if end.has_connected else node.system
+        if not data or self._plan.accesses.get(system) or is_ignored(system, self._options):
             return
+        conversation = self._conversations[end.connection_id, uses_tls]
+        if end.has_connected:
+            conversation.from_client(data)
+            return
+        request = next((reply.request.http for reply in conversation.from_server(data) if reply.request), None)
+        if request is not None and isinstance(end, Connection):
+            self._recognise(system, Login(hostname(writer), end.local_port, uses_tls=uses_tls), request)
+
+    def _recognise(self, system: str, address: Login, request: HttpRequest) -> None:
         for server in SERVERS:
             if server.logins_from_request is not None:
                 for login in server.logins_from_request(address, request, self._variables):

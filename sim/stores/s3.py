@@ -17,13 +17,10 @@ from sim.stores import READER_AGENT
 from sim.stores.contents import Contents, File
 from sim.stores.files import is_disposable
 from sim.stores.store import TIMEOUT_S, Login, Server
+from sim.wire.http import HttpRequest
 
-_CREDENTIAL = re.compile(
-    r"(?:^\S+ [^\s?]*\?(?:[^\s?]*&)?X-Amz-|AWS4-HMAC-SHA256 )"
-    r"Credential=(?P<key>[^/\s]+)/\d{8}/(?P<region>[\w-]*)/s3/aws4_request"
-)
-"""The scope of a Signature Version 4, in the `Authorization` header or in a presigned URL."""
-_REQUEST_LINE = re.compile(rb"[A-Z]+ \S+ HTTP/1\.[01]\r\n")
+_CREDENTIAL = re.compile(r"(?P<key>[^/\s]+)/\d{8}/(?P<region>[\w-]*)/s3/aws4_request")
+"""The scope of a Signature Version 4."""
 _SECRET_NAME = re.compile(r"(?i)secret|password")
 _SECRET_KEY_NAME = re.compile(r"(?i)secret_?access_?key|(s3|minio).*secret")
 _SECRETS_MAX = 3
@@ -31,11 +28,12 @@ _ANY_SECRET = "unknown"
 """A mock such as moto does not verify signatures."""
 
 
-def logins_from_request(address: Login, request: bytes, variables: Sequence[Mapping[str, str]]) -> Iterator[Login]:
-    if not _REQUEST_LINE.match(request):
-        return
-    head = request.partition(b"\r\n\r\n")[0].decode("latin-1").replace("%2F", "/")
-    if scope := _CREDENTIAL.search(head):
+def logins_from_request(
+    address: Login, request: HttpRequest, variables: Sequence[Mapping[str, str]]
+) -> Iterator[Login]:
+    in_header = request.headers.get("authorization", "").partition("AWS4-HMAC-SHA256 Credential=")[2]
+    presigned = dict(parse_qsl(request.target.partition("?")[2])).get("X-Amz-Credential", "")
+    if scope := _CREDENTIAL.match(in_header or presigned):
         for secret in (*_secrets_for(scope["key"], variables), _ANY_SECRET):
             yield address._replace(user=scope["key"], password=secret, target=f"/?region={scope['region']}")
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sim.stores.contents import Contents
+from sim.wire.http import HttpRequest
 
 if TYPE_CHECKING:
     from sim.world.node import Node
@@ -55,8 +56,8 @@ class Server:
     """For the advice if it cannot be read. `{address}` stands for the host and port."""
     logins: Callable[[Login, Settings], Iterator[Login]] | None = None
     """Takes the default address and the server's settings, and yields the logins to try."""
-    logins_from_request: Callable[[Login, bytes, Sequence[Mapping[str, str]]], Iterator[Login]] | None = None
-    """Takes an address, the start of a request to it and each system's variables. Yields nothing for other stores."""
+    logins_from_request: Callable[[Login, HttpRequest, Sequence[Mapping[str, str]]], Iterator[Login]] | None = None
+    """Takes an address, a request to it and each system's variables. Yields nothing for other stores."""
     is_read_if_ignored: bool = False
     """Whether it is read despite `ignore: "*"`. Release 0.4.0 did that, and the traffic is part of a fingerprint."""
 

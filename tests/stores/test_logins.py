@@ -10,6 +10,7 @@ from sim.scenario.schema import RequestsEntry, Scenario
 from sim.stores import s3
 from sim.stores.store import Login
 from sim.stores.table import ROLE_IMAGES
+from sim.wire.http import HttpRequest
 from tests.programs.services.running import system
 
 
@@ -44,16 +45,16 @@ def test_an_image_gives_its_login_and_keeps_its_role(image, variables, role, exp
 
 
 @pytest.mark.parametrize(
-    ("sent", "secrets"),
+    ("target", "authorization", "secrets"),
     [
-        (b"GET / HTTP/1.1\r\nAuthorization: AWS4-HMAC-SHA256 Credential=k/20270101/eu/s3/aws4_request", ["right"]),
-        (b"PUT /b/o?X-Amz-Credential=k%2F20270101%2Feu%2Fs3%2Faws4_request HTTP/1.1\r\n", ["right"]),
-        (b"POST / HTTP/1.1\r\nAuthorization: AWS4-HMAC-SHA256 Credential=k/20270101/eu/sqs/aws4_request", []),
-        (b"POST /mails HTTP/1.1\r\n\r\n?X-Amz-Credential=k/20270101/eu/s3/aws4_request", []),
-        (b"GET /fetch?url=o%3FX-Amz-Credential%3Dk/20270101/eu/s3/aws4_request HTTP/1.1\r\n", []),
+        ("/", "AWS4-HMAC-SHA256 Credential=k/20270101/eu/s3/aws4_request", ["right"]),
+        ("/b/o?X-Amz-Credential=k%2F20270101%2Feu%2Fs3%2Faws4_request", "", ["right"]),
+        ("/", "AWS4-HMAC-SHA256 Credential=k/20270101/eu/sqs/aws4_request", []),
+        ("/fetch?url=o%3FX-Amz-Credential%3Dk/20270101/eu/s3/aws4_request", "", []),
     ],
 )
-def test_only_a_request_that_is_signed_for_s3_gives_a_login(sent, secrets):
+def test_only_a_request_that_is_signed_for_s3_gives_a_login(target, authorization, secrets):
+    sent = HttpRequest({"authorization": authorization}, method="PUT", target=target)
     variables = [{"DB_PASSWORD": "wrong", "MINIO_ROOT_USER": "k", "MINIO_ROOT_PASSWORD": "right"}]
     logins = s3.logins_from_request(Login("db", 9000), sent, variables)
     assert [login.password for login in logins][:1] == secrets
