@@ -26,12 +26,12 @@ class Effect:
 
     @property
     def request(self) -> ReceivedRequest:
-        return next((attempt for attempt in self.attempts if attempt.was_carried_out), self.attempts[0])
+        return next((attempt for attempt in self.attempts if is_confirmed(attempt)), self.attempts[0])
 
     @property
     def is_certain(self) -> bool:
         """A server such as uvicorn goes on handling a request whose caller has left, but writes no response."""
-        return self.request.was_carried_out
+        return is_confirmed(self.request)
 
 
 def effects_of(requests: Iterable[ReceivedRequest], rules: Mapping[str, EffectRules]) -> list[Effect]:
@@ -68,7 +68,7 @@ def advice_on(first: ReceivedRequest, second: ReceivedRequest) -> str:
         f"if this request changes nothing, give {second.system} `effects: {{reads: {json.dumps(second.message.name)}}}`"
     )
     if possible:
-        advice += f"; if its field `{possible}` is an idempotency key, `effects: {{key: {json.dumps(possible)}}}`"
+        advice += f"; if `{possible}` is an idempotency key, `effects: {{key: {json.dumps(possible)}}}`"
     return advice
 
 
@@ -82,11 +82,16 @@ def asks_a_model(request: ReceivedRequest) -> bool:
     return bool(request.tokens and request.message.why_harmless)
 
 
+def is_confirmed(request: ReceivedRequest) -> bool:
+    """A server may also answer a successful POST with a redirect to its result."""
+    return request.was_carried_out or request.status in (302, 303)
+
+
 def may_be_carried_out(request: ReceivedRequest) -> bool:
     if request.fault in ("copy", "refused"):  # the copy that a fault makes is not the caller's doing
         return False
     if request.status is not None:
-        return request.was_carried_out
+        return is_confirmed(request)
     headers = request.headers
     has_body = request.message.is_grpc or "transfer-encoding" in headers or headers.get("content-length", "0") != "0"
     return bool(request.body) or not has_body  # a record gets its body only when all of it has arrived

@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from sim.checks.check import Check, RunRecord
-from sim.checks.effects import Effect, advice_on, asks_a_model, effects_of, matches, may_be_carried_out
+from sim.checks.effects import Effect, advice_on, asks_a_model, effects_of, is_confirmed, matches, may_be_carried_out
 from sim.checks.verdict import Verdict, nothing_judged
 from sim.wire.message import as_text
 from sim.world.received import EffectRules, ReceivedRequest
@@ -66,11 +66,11 @@ class EffectsOnce(Check):
                 return Verdict(self.name, "unknown", f"{found}; correct `by`, or narrow `requests`")
         if twins := self._twins(effects):
             return self._doubt(*twins)
-        carried_out = sum(request.was_carried_out for request in selected)
+        carried_out = sum(map(is_confirmed, selected))
         if not carried_out:
             where = self._system or "an external system"
             return nothing_judged(self.name, f"{where} carried out no {' or '.join(self._globs)}; {_ONLY_EXTERNAL}")
-        attempts = sum(attempt.was_carried_out for effect in certain for attempt in effect.attempts)
+        attempts = sum(is_confirmed(attempt) for effect in certain for attempt in effect.attempts)
         detail = (
             f"{format_count(len(certain), 'effect')}, {format_count(attempts - len(certain), 'repetition')} with a key"
         )
@@ -93,12 +93,16 @@ class EffectsOnce(Check):
         return None
 
     def _content_of(self, effect: Effect) -> tuple[str, ...]:
-        """A declared key is no content, so that a retry with a new key is recognised."""
+        """A declared key is no content, so that a retry with a new key is recognised.
+
+        A guessed key is content, because it may be all that tells two orders apart.
+        """
         request = effect.request
         fields = request.fields
         key_name = effect.key.name if effect.key and not effect.key.is_guess else self._key
         chosen = {name: fields[name] for name in self._by or fields if name != key_name}
-        other_body = "" if self._by or request.body_fields else request.body.decode("latin-1")
+        rest = request.message.further_messages if request.body_fields else request.body
+        other_body = "" if self._by else rest.decode("latin-1")
         return request.system, request.method, request.path, json.dumps(chosen, sort_keys=True), other_body
 
     def _doubt(self, first: Effect, second: Effect) -> Verdict:

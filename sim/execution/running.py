@@ -614,6 +614,11 @@ class Running:
         if any(phase.at >= scenario.duration for entry in scenario.workload for phase in entry.phases):
             yield "a phase of the workload begins after the run's `duration`"
 
+    def effective_faults(self) -> tuple[str, ...]:
+        """Return the ids of the injected faults, without those that waited in vain for a message or a request."""
+        fired = self._injector.fired
+        return tuple(fault.id for fault in fired if not fault.action_counts or any(fault.action_counts.values()))
+
     def _never_acted_notes(self) -> tuple[str, ...]:
         """Return a note on each injected fault that had no effect. The run has not really tested such a fault.
 

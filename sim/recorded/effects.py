@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from sim.checks.effects import Effect, advice_on, effects_of
+from sim.checks.effects import Effect, advice_on, effects_of, may_be_carried_out
 from sim.programs.machine.machine import Machine
 from sim.recorded.driver import note
 from sim.world.world import World
@@ -15,7 +15,8 @@ class ExternalEffects:
     def __init__(self, world: World) -> None:
         self._world = world
         self._setting = world.setting.programs
-        self._first = len(world.received)
+        # A stream that is already open may get its first message later.
+        self._earlier = {index for index, request in enumerate(world.received) if may_be_carried_out(request)}
 
     def counts(self) -> Counter[str]:
         """Count the effects that their systems have confirmed."""
@@ -32,7 +33,8 @@ class ExternalEffects:
         return advice_on(earlier, last)
 
     def _effects(self) -> Iterator[Effect]:
-        effects = effects_of(self._world.received[self._first :], self._setting.effects)
+        requests = (request for index, request in enumerate(self._world.received) if index not in self._earlier)
+        effects = effects_of(requests, self._setting.effects)
         return (effect for effect in effects if effect.request.system in self._setting.external_systems)
 
     def _note_unrecorded_traffic(self) -> None:

@@ -14,7 +14,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 
 from sim.stores.contents import Contents, File
-from sim.stores.files import is_disposable
+from sim.stores.files import WITHOUT_NUMBERS, is_disposable
 from sim.world.units import format_count
 
 _GENERATED = re.compile(r".*\d.*|[a-f]{1,2}")
@@ -158,6 +158,8 @@ def _words_in(states: Sequence[Contents]) -> Iterator[str]:
 
 
 def _content(file: File) -> str:
+    if file.digest.startswith(WITHOUT_NUMBERS):
+        return f"checksum {file.digest.removeprefix(WITHOUT_NUMBERS)} without its numbers"
     if file.size and file.digest:
         return f"{format_count(file.size, 'byte')} with checksum {file.digest[:8]}"
     return _emptiness(file)

@@ -31,7 +31,7 @@ State = dict[str, Counter[Row]]
 
 _BOOKKEEPING = re.compile(
     r"(?i)(^|[\W_])(id|pk|seq|sequence|attempts?|tries|retry|retries|version|revision|errors?|lock|locked|lease|worker"
-    r"|heartbeat|duration|elapsed)([\W_]|$)|(?-i:[a-z]Id$)"
+    r"|heartbeat|duration|elapsed|(retry|attempt)count|lasterror|__v)([\W_]|$)|(?-i:[a-z]Id$)"
 )
 _CHANGES_ON_RETRY = re.compile(
     r"(?i)attempt|tries|retr[yi]|error|fail|lock|lease|worker|heartbeat|updat|modif|next|last|schedul|expir|claim"

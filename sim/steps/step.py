@@ -41,10 +41,12 @@ class Step:
     """Whether it makes changes permanent, or answers a request that does."""
     changes: tuple[str, ...] = ()
     """For the commit of a transaction, its writes or the tables that it has changed."""
-    http_requests: int = 0
-    """How many HTTP requests it has sent."""
+    http_paths: tuple[str, ...] = ()
+    """Those of the HTTP requests that it completes."""
+    lead_ns: int = 0
+    """How much earlier the first of those began, as with `Expect: 100-continue`."""
     traits: set[HttpTrait] = field(default_factory=set)
-    """Whether a proxy may repeat those, whether they use gRPC and, once that is known, whether events answer them."""
+    """Whether a proxy may repeat them, whether they use gRPC and, once that is known, whether events answer them."""
     file: str = ""
     call: FileCall | None = None
     is_internal: bool = False

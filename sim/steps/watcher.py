@@ -11,6 +11,7 @@ from sim.steps.step import NAME_MAX, Step
 from sim.wire import opaque
 from sim.wire.conversation import Conversation
 from sim.wire.decoder import KnownNames
+from sim.wire.http import HttpRequest
 from sim.wire.message import Access, Request
 from sim.world.world import ConnectionEnd, World
 
@@ -28,11 +29,15 @@ class _Connection:
         self._world = world
         self._conversation = Conversation(known_names)
         self._steps: WeakKeyDictionary[Request, Step] = WeakKeyDictionary()
+        self._begun_ns: WeakKeyDictionary[HttpRequest, int] = WeakKeyDictionary()
         self._answered: WeakSet[Step] = WeakSet()
         self._opaque_name = ""  # that of the client's latest write
 
     def request(self, node: str, end: ConnectionEnd, data: bytes) -> Step | None:
-        if not (requests := self._conversation.from_client(data)):
+        requests = self._conversation.from_client(data)
+        for begun in self._conversation.decoder.begun_requests if self._conversation.decoder else ():
+            self._begun_ns.setdefault(begun, self._world.now)
+        if not requests:
             return None
         name = "; ".join(dict.fromkeys(request.name for request in requests if not request.is_bracket))
         name = name or requests[-1].name
@@ -50,7 +55,8 @@ class _Connection:
             access=max((request.access for request in requests), key=_ACCESS_ORDER.index),
             is_commit=any(request.commits for request in requests),
             changes=tuple(change for request in requests for change in request.changes if change not in name),
-            http_requests=len(http),
+            http_paths=tuple(request.path for request in http),
+            lead_ns=self._world.now - self._begun_ns.get(http[0], self._world.now) if http else 0,
         )
         if any(request.is_repeatable for request in http):
             step.traits.add("repeatable")

@@ -7,7 +7,7 @@ bytes. All others are marked as internal.
 import re
 import zlib
 from collections.abc import Set
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from sim.stores.contents import Contents, File
 from sim.stores.sqlite import is_sqlite_file
@@ -24,9 +24,11 @@ _RUNTIME_FOLDERS = ("/run/", "/var/run/")
 _DATABASE_NAME = re.compile(r"(?i).*\.(db|mdb|ldb|sst|wal|vlog|rdb|aof|bolt|duckdb|dir|pag)")
 _DATABASE_MARKER = re.compile(r"MANIFEST(-\d+)?|WiredTiger|PG_VERSION|segments_\w+|data_level0\.bin|index_meta\.json")
 """Files that mark the folder of LevelDB and its relatives, WiredTiger, PostgreSQL, Lucene, hnswlib and Bleve."""
-_VARYING_TEXT = re.compile(rb"""(?i)\d\d:\d\d|\b(attempts?|retries|tries)["']? ?[:=]""")
-"""A time or a count of retries may be the same in all fault-free runs, and still differ after a fault."""
-_TEXT_BYTES_MAX = 1 << 16
+_TIME_OF_DAY = re.compile(rb"\d\d:\d\d")
+_RETRY_COUNT = re.compile(rb"""(?i)\b(attempts?|retries|tries|retry_?count)["']? ?[:=]""")
+TEXT_BYTES_MAX: Final = 1 << 16
+WITHOUT_NUMBERS: Final = "~"
+"""Begins a digest that ignores numbers. The size of such a file may vary."""
 
 
 def is_disposable(path: str) -> bool:
@@ -57,7 +59,7 @@ class FileReader(DiskReader):
                 or _folder_of(path) in databases
                 or path.startswith(internal_folders)
             )
-            files.append(File(path, inode.size, _digest_of(inode.cached), is_internal))
+            files.append(File(path, inode.size, digest_of(inode.cached), is_internal))
         return Contents(files={"files": files})
 
 
@@ -65,5 +67,10 @@ def _folder_of(path: str) -> str:
     return path[: path.rfind("/") + 1]
 
 
-def _digest_of(content: bytearray) -> str:
-    return "" if _VARYING_TEXT.search(content, 0, _TEXT_BYTES_MAX) else f"{zlib.crc32(content):08x}"
+def digest_of(content: bytes | bytearray) -> str:
+    """A time or a count of retries may be the same in all fault-free runs, and still differ after a fault."""
+    if _RETRY_COUNT.search(content, 0, TEXT_BYTES_MAX):  # the text of the last error often stands beside it
+        return ""
+    if _TIME_OF_DAY.search(content, 0, TEXT_BYTES_MAX):
+        return f"{WITHOUT_NUMBERS}{zlib.crc32(content.translate(None, b'0123456789.')):08x}"
+    return f"{zlib.crc32(content):08x}"

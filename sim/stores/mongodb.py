@@ -44,7 +44,17 @@ def read(pymongo: Any, login: Login) -> Contents:
                 if not name.startswith("system."):
                     documents = client[database][name].find(limit=ROWS_MAX + 1)
                     tables[f"{database}.{name}"] = [dict(cells_of(document)) for document in documents]
-    return Contents(tables)
+    return Contents(without_orphan_chunks(tables))
+
+
+def without_orphan_chunks(tables: Tables) -> Tables:
+    """GridFS writes a file's chunks before its entry, and deletes them after it. No reader sees them in between."""
+    kept = Tables(tables)
+    for name, rows in tables.items():
+        if name.endswith(".chunks") and all(row.keys() == {"_id", "files_id", "n", "data"} for row in rows):
+            files = {row.get("_id") for row in tables.get(name.removesuffix("chunks") + "files", ())}
+            kept[name] = [row for row in rows if row["files_id"] in files]
+    return kept
 
 
 def cells_of(document: Mapping[Any, object], prefix: str = "") -> Iterator[tuple[str, str]]:

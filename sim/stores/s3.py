@@ -7,7 +7,7 @@ that it gets. They name the access key and the region, and the secret key is loo
 import re
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import cache
 from os.path import commonprefix
 from typing import Any, Final
@@ -15,7 +15,7 @@ from urllib.parse import parse_qsl
 
 from sim.stores import READER_AGENT
 from sim.stores.contents import Contents, File
-from sim.stores.files import is_disposable
+from sim.stores.files import TEXT_BYTES_MAX, digest_of, is_disposable
 from sim.stores.store import TIMEOUT_S, Login, Server
 from sim.wire.http import HttpRequest
 
@@ -23,6 +23,7 @@ _CREDENTIAL = re.compile(r"(?P<key>[^/\s]+)/\d{8}/(?P<region>[\w-]*)/s3/aws4_req
 """The scope of a Signature Version 4."""
 _SECRET_NAME = re.compile(r"(?i)secret|password")
 _SECRET_KEY_NAME = re.compile(r"(?i)secret_?access_?key|(s3|minio).*secret")
+_DOCUMENTS = (".json", ".yaml", ".yml", ".xml")
 _SECRETS_MAX = 3
 _ANY_SECRET = "unknown"
 """A mock such as moto does not verify signatures."""
@@ -92,10 +93,18 @@ def _objects_in(client: Any, bucket: str) -> list[File]:
     except client.exceptions.NoSuchBucket:  # a later request may create it
         return []
     return [
-        File(entry["Key"], entry["Size"], entry.get("ETag", "").strip('"'), is_disposable(entry["Key"]))
+        File(entry["Key"], entry["Size"], _digest_in(client, bucket, entry), is_disposable(entry["Key"]))
         for entry in objects
         if not entry["Key"].endswith("/")  # a marker for a folder
     ]
+
+
+def _digest_in(client: Any, bucket: str, entry: Mapping[str, Any]) -> str:
+    """A small document may hold a time or a count of retries, so it is read like a file."""
+    if entry["Key"].endswith(_DOCUMENTS) and entry["Size"] <= TEXT_BYTES_MAX:
+        with suppress(client.exceptions.ClientError):  # the key may only be allowed to list
+            return digest_of(client.get_object(Bucket=bucket, Key=entry["Key"])["Body"].read())
+    return str(entry.get("ETag", "")).strip('"')
 
 
 SERVER: Final = Server(

@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from typing import ClassVar, Final, Literal
 
+from sim.wire.http import HttpRequest
 from sim.wire.message import Reply, Request, as_text
 
 MALFORMED: Final = (ValueError, LookupError, RecursionError)
@@ -42,6 +43,11 @@ class Decoder(ABC):
     @property
     def is_within_reply(self) -> bool:
         return bool(self._from_server)
+
+    @property
+    def begun_requests(self) -> list[HttpRequest]:
+        """The HTTP requests of which a part has been sent. A gateway may refuse them already."""
+        return []
 
 
 class Fields:

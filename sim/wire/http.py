@@ -6,11 +6,12 @@ user. This module imports no other of ours except `names.py`, because the record
 
 import json
 import re
+import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, NamedTuple
-from urllib.parse import parse_qs
+from urllib.parse import parse_qs, unquote_to_bytes
 
 from sim.wire.names import path_pattern
 
@@ -27,19 +28,22 @@ _CHUNK_ENDS = {
 _KEY_NAME = re.compile(r"\w*(idempoten(cy|ce|t)|dedup(e|lication)?)(key|id|token)|x?idempotency")
 _OTHER_KEY_HEADER = re.compile(r"(paypal|repeatability)requestid")  # X-Request-Id only traces an attempt
 _AWS_KEY_FIELD = re.compile(r"client(request)?token")
-_FIELD_DEPTH_MAX = 4
+_FIELD_DEPTH_MAX = 8
+_JSON_MEMBER = re.compile(rb'"([\w-]+)"\s*:\s*(?:"([^"]+)"|(\d+))')
+_FORM_PART = re.compile(rb'(?i)form-data; name="([\w-]+)"\r\n(?:[^\r]+\r\n)*\r\n([^\r]+)\r\n--')
 
 _READ_PATH = re.compile(r"(?i)/_?(token|login|introspect|search|query|validate|embed|embeddings|rerank)/?$")
 _MODEL_PATH = re.compile(r"(?i)/(completions|responses)/?$")
-_MODEL_FIELDS = {"model", "messages", "prompt", "input"}
-_SQL_WRITE = re.compile(r"(?i)\s*(insert\s+into|update\s+\S+\s+set|delete\s+from|merge\s+into)\b")
+_SQL_WRITE = re.compile(
+    rb"(?i)(insert|replace|merge)\b.{1,20}into\b|update\b.{1,99}set\b|delete\b.{1,9}from\b", re.DOTALL
+)
 _PROCEDURE_PATH = re.compile(r"/\w+(?:\.\w+)+/(\w+)$")  # of Twirp and Connect
 _READ_PROCEDURE = re.compile(
     r"(Batch)?(Get|List|Search|Query|Describe|Lookup|Read|Count|Watch)(?![a-z])|(Health)?Check$|(Ping|Range|Scan)$"
 )
 _IDEMPOTENT_PROCEDURE = re.compile(r"(Delete|Upsert)(?![a-z])")
 _COMPOUND_PROCEDURE = re.compile(r"(And|Or|Modify)[A-Z]")
-_GRAPHQL_IGNORED = re.compile(r'(?s)""".*?"""|"(?:[^"\\]|\\.)*"|#[^\n]*')
+_GRAPHQL_IGNORED = re.compile(r'(?s)""".*?"""|"(?:[^"\\]++|\\.)*+"|#[^\n]*')
 _GRAPHQL_OPERATION = re.compile(r"(?:^|\})[\s,]*(query|mutation|subscription|(?=\{))\s*(\w*)\s*[({@]")
 
 
@@ -116,9 +120,7 @@ class HttpRequest(HttpMessage):
     @property
     def body_fields(self) -> dict[str, Any]:
         """The values of a JSON object or a form. The fields of a Protocol Buffers message have numbers as names."""
-        body = bytes(self.body)
-        if self.is_grpc:  # the first message, behind its flag and its length
-            body = body[5 : 5 + int.from_bytes(body[1:5])]
+        body = self._content
         if self.media_type.endswith("x-www-form-urlencoded") and not body.startswith(b"{"):
             return _form_fields(body.decode("latin-1"))
         with suppress(ValueError, LookupError, RecursionError):
@@ -129,7 +131,30 @@ class HttpRequest(HttpMessage):
 
     def named_values(self) -> Iterator[tuple[str, str]]:
         """Yield the strings and integers among the fields, including nested ones, each with its own name."""
-        return _named_values(self.fields, _FIELD_DEPTH_MAX)
+        body_fields = self.body_fields
+        yield from _named_values(_form_fields(self.target.partition("?")[2]) | body_fields, _FIELD_DEPTH_MAX)
+        if not body_fields:  # a multipart form, a JSON array, JSON lines, or JSON that was cut
+            pattern = _FORM_PART if self.media_type.startswith("multipart/") else _JSON_MEMBER
+            for name, *value in pattern.findall(self._content):
+                yield name.decode(), b"".join(value).decode(errors="replace")
+
+    @property
+    def further_messages(self) -> bytes:
+        """What a gRPC stream has behind its first message, which gives the `fields`."""
+        return bytes(self.body[5 + int.from_bytes(self.body[1:5]) :]) if self.is_grpc else b""
+
+    @property
+    def _content(self) -> bytes:
+        """The body or its first gRPC message, decompressed if it uses gzip or deflate."""
+        content = bytes(self.body)
+        is_compressed = "content-encoding" in self.headers
+        if self.is_grpc:  # a message begins with that flag, and with its length
+            is_compressed = content.startswith(b"\1")
+            content = content[5 : 5 + int.from_bytes(content[1:5])]
+        if is_compressed:
+            with suppress(zlib.error):
+                return zlib.decompressobj(zlib.MAX_WBITS | 32).decompress(content, KEPT_BYTES_MAX)  # either header
+        return content
 
     @property
     def idempotency_key(self) -> IdempotencyKey | None:
@@ -165,18 +190,21 @@ class HttpRequest(HttpMessage):
             is_harmless = _READ_PROCEDURE.match(procedure) or _IDEMPOTENT_PROCEDURE.match(procedure)
             return f"it calls {procedure}" if is_harmless and not _COMPOUND_PROCEDURE.search(procedure) else ""
         is_chat = "anthropic-version" in self.headers or self.path.endswith("/chat/completions")
-        if is_chat or (_MODEL_PATH.search(self.path) and (self._is_cut or _MODEL_FIELDS & fields.keys())):
+        if is_chat or (_MODEL_PATH.search(self.path) and self._names_a_model):
             return "it asks a model"
         if "x-amz-content-sha256" in self.headers and fields.keys() & {"uploads", "uploadId", "delete"}:
             return "it uploads or deletes S3 objects"
-        ending = _READ_PATH.search(self.path)
-        if ending and not any(_SQL_WRITE.match(value) for _, value in self.named_values()):
-            return f"its path ends in {ending[0]}"
-        return ""
+        if (ending := _READ_PATH.search(self.path)) is None:
+            return ""
+        if ending[1].lower() == "query" and _SQL_WRITE.search(unquote_to_bytes(self.target.encode() + self._content)):
+            return ""
+        return f"its path ends in {ending[0]}"
 
     @property
-    def _is_cut(self) -> bool:
-        return len(self.body) == KEPT_BYTES_MAX
+    def _names_a_model(self) -> bool:
+        """Some servers have only one model to complete a prompt. In a body that was cut, the name may come later."""
+        names = {"model", "prompt"} if "completions" in self.path else {"model"}
+        return len(self.body) == KEPT_BYTES_MAX or not names.isdisjoint(self.fields)
 
     @property
     def _procedure(self) -> str:

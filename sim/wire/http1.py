@@ -155,6 +155,10 @@ class Http1(Decoder):
     def is_within_reply(self) -> bool:
         return self._response is not None
 
+    @property
+    def begun_requests(self) -> list[HttpRequest]:
+        return [] if self._request is None else [self._request]
+
     def requests(self, data: bytes) -> Iterator[Request]:
         if self._is_tunnel:
             raise ValueError("the connection has become a tunnel")

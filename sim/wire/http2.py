@@ -109,7 +109,7 @@ class FrameReader:
 
 @dataclass
 class Stream:
-    """One exchange. Its methods take a frame, and return the gRPC messages that the frame completes."""
+    """One exchange. Its methods take a frame, and return the gRPC messages that it completes, with their headers."""
 
     request: HttpRequest = field(default_factory=HttpRequest)
     response: HttpResponse = field(default_factory=HttpResponse)
@@ -184,7 +184,7 @@ def _grpc_messages(buffer: bytearray, data: bytes) -> list[bytes]:
     buffer += data
     messages = []
     while len(buffer) >= (size := _message_bytes(buffer, 0)):
-        messages.append(take_front(buffer, size)[_MESSAGE_HEADER_BYTES:])
+        messages.append(take_front(buffer, size))
     return messages
 
 
@@ -206,6 +206,10 @@ class Http2(Decoder):
     @staticmethod
     def recognises(opening: bytes) -> bool:
         return opening.startswith(HTTP2_PREFACE)
+
+    @property
+    def begun_requests(self) -> list[HttpRequest]:
+        return [stream.request for number, stream in self._streams.items() if number not in self._requested]
 
     def requests(self, data: bytes) -> Iterator[Request]:
         if not self._has_started:
@@ -232,7 +236,7 @@ class Http2(Decoder):
             self._requested.add(stream_id)
         if http.is_grpc:
             request.name = http.path
-            request.text = f"{http.path} {as_text(message)}".rstrip()
+            request.text = f"{http.path} {as_text(message[_MESSAGE_HEADER_BYTES:])}".rstrip()
         return request
 
     def replies(self, data: bytes) -> Iterator[Reply]:
@@ -255,7 +259,9 @@ def _replies(frame: Frame, stream: Stream) -> Iterator[Reply]:
     response = stream.response
     had_status = response.status is not None
     for message in stream.from_server(frame):
-        yield Reply("message", as_text(message), is_last=False, stream=frame.stream_id, http=response)
+        yield Reply(
+            "message", as_text(message[_MESSAGE_HEADER_BYTES:]), is_last=False, stream=frame.stream_id, http=response
+        )
     if frame.is_reset:
         yield Reply("reset", "reset", is_success=False, stream=frame.stream_id)
     elif stream.grpc_status:

@@ -19,7 +19,7 @@ _OPERATIONS: Final = {
     54: "EndQuorumEpoch", 55: "DescribeQuorum", 56: "AlterPartition", 58: "Envelope", 59: "FetchSnapshot",
     60: "DescribeCluster", 62: "BrokerRegistration", 63: "BrokerHeartbeat", 67: "AllocateProducerIds",
     68: "ConsumerGroupHeartbeat", 70: "ControllerRegistration", 71: "GetTelemetrySubscriptions",
-    75: "DescribeTopicPartitions",
+    75: "DescribeTopicPartitions", 82: "UpdateRaftVoter",
 }  # fmt: skip
 """By API key."""
 _READS = re.compile(r"Fetch|List|Metadata|Offset(Fetch|For)|Find|\w*Heartbeat|Describe|Sasl|ApiVersions|Get")

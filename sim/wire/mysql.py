@@ -65,7 +65,7 @@ _UNSIGNED = 0x8000
 _GREETING = re.compile(rb"(?s).[\0\1]\0\0\x0a\d+\.\d[ -~]*\0")
 _VALUE_OR_COMMENT = re.compile(
     r"""(?sx) (?P<name>`[^`]*`) | (?P<comment>/\*(?!!).*?\*/ | (?:--\s|\#)[^\n]*)
-    | '(?:[^'\\]|\\.|'')*' | "(?:[^"\\]|\\.|"")*" | \b0x[0-9a-fA-F]+ | \b\d+(?:\.\d+)?(?:e[-+]?\d+)?\b"""
+    | '(?:[^'\\]++|\\.|'')*+' | "(?:[^"\\]++|\\.|"")*+" | \b0x[0-9a-fA-F]+ | \b\d+(?:\.\d+)?(?:e[-+]?\d+)?\b"""
 )
 _IMPLICIT_COMMIT = re.compile(
     r"""(?ix) ((create|drop)(?!\s+temporary) | alter | rename | truncate | grant | revoke | begin | start | (un)?lock

@@ -4,7 +4,7 @@ import re
 from collections import deque
 from collections.abc import Iterator
 from hashlib import sha1
-from typing import Any
+from typing import Any, NamedTuple
 
 from sim.wire.decoder import Decoder, KnownNames
 from sim.wire.message import Access, Reply, Request, as_text
@@ -30,13 +30,23 @@ class Redis(Decoder):
         self._queued: list[str] | None = None  # the writes since MULTI
         self._in_multi: deque[bool] = deque()  # for each request that has no reply yet
         self._has_subscribed = False
+        self._unfinished_request: list[_Aggregate] = []
+        self._unfinished_reply: list[_Aggregate] = []
 
     @staticmethod
     def recognises(opening: bytes) -> bool:
         return re.match(rb"\*\d+\r\n\$", opening) is not None
 
+    @property
+    def is_within_request(self) -> bool:
+        return bool(self._from_client or self._unfinished_request)
+
+    @property
+    def is_within_reply(self) -> bool:
+        return bool(self._from_server or self._unfinished_reply)
+
     def requests(self, data: bytes) -> Iterator[Request]:
-        for _, words in _values(self._from_client, data):
+        for _, words in _values(self._from_client, self._unfinished_request, data):
             if not isinstance(words, list) or not all(isinstance(word, bytes) for word in words):
                 raise ValueError("a command is a list of strings")
             command = as_text(words[0]).upper()
@@ -76,7 +86,7 @@ class Redis(Decoder):
             self._queued = None
 
     def replies(self, data: bytes) -> Iterator[Reply]:
-        for mark, value in _values(self._from_server, data):
+        for mark, value in _values(self._from_server, self._unfinished_reply, data):
             text = _text_of(value)
             is_message = isinstance(value, list) and len(value) > 1 and value[0] in _PUSHES
             is_push = not self._in_multi or (is_message and (mark == ">" or self._has_subscribed))
@@ -94,38 +104,42 @@ def _first_word(arguments: list[str]) -> list[str]:
     return arguments[0].split()[:1] if arguments else []
 
 
-def _values(buffer: bytearray, data: bytes) -> Iterator[tuple[str, Any]]:
-    """Add data to a buffer, and take out the complete values, each with the character that marks its type."""
+class _Aggregate(NamedTuple):
+    mark: str
+    size: int
+    items: list[Any]
+
+
+def _values(buffer: bytearray, unfinished: list[_Aggregate], data: bytes) -> Iterator[tuple[str, Any]]:
+    """Yield the values that `data` completes, each with the character that marks its type."""
     buffer += data
-    while buffer:
-        try:
-            value, end = _value(buffer, 0)
-        except EOFError:
-            return
-        yield chr(buffer[0]), value
+    while (line_end := buffer.find(b"\r\n")) >= 0:
+        mark = chr(buffer[0])
+        line = bytes(buffer[1:line_end])
+        end = line_end + 2
+        value: Any
+        if mark in "+-:,#(":
+            value = line
+        elif mark == "_" or int(line) < 0:
+            value = b"nil"
+        elif mark in "$=!":
+            if end + int(line) + 2 > len(buffer):
+                return
+            value = bytes(buffer[end : end + int(line)])
+            end += int(line) + 2
+        else:
+            value = []
         del buffer[:end]
-
-
-def _value(data: bytearray, start: int) -> tuple[Any, int]:
-    """Return the value at `start`, and the offset behind it."""
-    if (line_end := data.find(b"\r\n", start)) < 0:
-        raise EOFError
-    mark = chr(data[start])
-    line = bytes(data[start + 1 : line_end])
-    end = line_end + 2
-    if mark in "+-:,#(":
-        return line, end
-    if mark == "_" or int(line) < 0:
-        return b"nil", end
-    if mark in "$=!":
-        if end + int(line) + 2 > len(data):
-            raise EOFError
-        return bytes(data[end : end + int(line)]), end + int(line) + 2
-    items = []
-    for _ in range(int(line) * {"*": 1, "~": 1, ">": 1, "%": 2}[mark]):
-        item, end = _value(data, end)
-        items.append(item)
-    return items, end
+        if isinstance(value, list) and (size := int(line) * {"*": 1, "~": 1, ">": 1, "%": 2}[mark]):
+            unfinished.append(_Aggregate(mark, size, value))
+            continue
+        while unfinished and len(unfinished[-1].items) + 1 == unfinished[-1].size:
+            mark, _, items = unfinished.pop()
+            value = [*items, value]
+        if unfinished:
+            unfinished[-1].items.append(value)
+        else:
+            yield mark, value
 
 
 def _text_of(value: Any) -> str:

@@ -9,15 +9,17 @@ from collections.abc import Iterator, Sequence
 
 from sim.wire.message import Access, Request, as_text
 
-_LITERAL_OR_COMMENT = re.compile(r"(?s)'[^']*'|\$([A-Za-z_]*)\$.*?\$\1\$|/\*(?!!).*?\*/|--[^\n]*")
+_LITERAL_OR_COMMENT = re.compile(
+    r"(?s)\b[eE]'(?:[^'\\]++|\\.|'')*+'|'[^']*'|\$([A-Za-z_]*)\$.*?\$\1\$|/\*(?!!).*?\*/|--[^\n]*"
+)
 _BEGIN = re.compile(r"(?i)(begin(?!\s+not\b)|start\s+transaction|xa\s+(start|begin))\b")
 _COMMIT = re.compile(r"(?i)(commit|end|prepare\s+transaction|xa\s+(prepare|commit))\b")
 _TWO_PHASE = re.compile(r"(?i)(commit|rollback)\s+prepared\b|xa\s+(commit|rollback)\b")
 _ROLLBACK = re.compile(r"(?i)(rollback|abort)\b(?!.*\bto\b)")
 _SESSION = re.compile(
-    r"(?i)(show|set|reset|use|desc|describe|discard|deallocate|savepoint|release|rollback|listen|unlisten|fetch|close)\b"
+    r"(?i)(show|reset|use|desc|describe|discard|deallocate|savepoint|release|rollback|listen|unlisten|fetch|close)\b"
 )
-_QUERY = re.compile(r"(?i)[(\s]*(select|with|values|table|explain|declare)\b")
+_QUERY = re.compile(r"(?i)[(\s]*(select|set|with|values|table|explain|declare)\b")
 _CHANGE = re.compile(
     r"""(?ix) \b ((insert|replace|merge) (\s+ignore)? \s+into | update | delete\s+from) \s+
     (?!set\b|of\b|skip\b|nowait\b|limit\b) [\w."`]+"""
@@ -28,7 +30,8 @@ _HARMLESS_CALL = re.compile(
     r"""(?ix) select|from|join|lateral|on|using|where|having|by|and|or|not|in|exists|any|all|as|over|filter|values|union
     |distinct|case|when|then|else|cast|array|row|count|sum|min|max|avg|coalesce|nullif|ifnull|greatest|least|lower|upper
     |length|concat|substring|round|extract|now|version|database|unnest|row_number|varchar|numeric|set_config
-    |(current|jsonb?|array|string|date|to|pg_get)_\w+ | pg_\w+_is_visible | pg_\w*advisory\w+"""
+    |(array|string|jsonb?)_agg | jsonb?_(build_\w+|object|array|extract) | to_(char|jsonb?|regclass|regtype|timestamp)
+    |date_trunc | current_(schema|setting|database) | pg_get_\w+ | pg_\w+_is_visible | pg_\w*advisory\w+"""
 )
 
 

@@ -4,7 +4,8 @@ import pytest
 
 from sim.recorded.footprints import Baseline, Observation
 from sim.stores.contents import Contents, File
-from sim.stores.files import is_disposable
+from sim.stores.files import digest_of, is_disposable
+from sim.stores.mongodb import without_orphan_chunks
 
 
 def state(rows, **texts):
@@ -55,3 +56,15 @@ def test_a_file_with_a_random_name_and_content_must_exist_and_not_be_empty():
 def test_only_whole_words_make_a_path_disposable():
     assert all(map(is_disposable, ["app.log.1", "/tmp/a", "x/__pycache__/a", ".app.cache/item/a", "web.pid"]))
     assert not any(map(is_disposable, ["blog/catalog.json", "templates/logo.png", "blocks/rapid"]))
+
+
+def test_a_file_with_a_time_is_compared_without_its_numbers():
+    whole = digest_of(b'{"at": "09:00:01.5", "text": "all of it"}')
+    assert (
+        whole == digest_of(b'{"at": "09:00:02", "text": "all of it"}') != digest_of(b'{"at": "09:00:02", "text": "al')
+    )
+
+
+def test_the_chunks_of_an_unfinished_gridfs_upload_are_no_rows():
+    whole, orphan = ({"_id": name, "files_id": name, "n": "0", "data": "x"} for name in "ab")
+    assert without_orphan_chunks({"fs.files": [{"_id": "a"}], "fs.chunks": [whole, orphan]})["fs.chunks"] == [whole]

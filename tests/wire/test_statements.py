@@ -19,6 +19,7 @@ CREATED = b"HTTP/1.1 201 Created\r\nContent-Length: 2\r\n\r\n{}"
         ["!begin; update a set b = 1; commit; begin", "update a set b = 2"],
         ["begin", "update a set b = 1", "!prepare transaction 'x'", "!commit prepared 'x'"],
         ["!do $$ begin perform 1; end $$", "!/* it's */ truncate a"],
+        ["set names utf8", "!set @id = place_order(1)", "!select to_ledger(1)", r"!select E'it\'s', charge('a')"],
         ["SELECT pg_advisory_unlock_all(); CLOSE ALL; UNLISTEN *; RESET ALL;"],
     ],
 )

@@ -147,7 +147,7 @@ class StepFaults:
         if callee not in self._spared | self._stores:
             yield self._crash("power-cut", step, callee, "lose-unsynced", f"loses power after its reply to {label}")
         for asked in step.opens if callee not in self._stores else ():
-            if asked.http_requests:
+            if asked.http_paths:
                 yield from self._at_http_exchange(asked, step)
 
     def _at_http_exchange(self, request: Step, reply: Step) -> Iterator[StepFault]:
@@ -164,13 +164,18 @@ class StepFaults:
             options = {"nodes": callee, **variant, "from": caller}
             for_ns = SECOND
             if name != "rate-limit":
-                options["count"] = request.http_requests
+                options["count"] = len(request.http_paths)
                 for_ns += reply.t_ns - request.t_ns
             if name == "stalled-response":
                 for_ns += max(delay_ns for _, delay_ns in self._delays(caller))
             status = _status_name(request, variant["status"]) if "status" in variant else ""
             phrase = _HTTP_PHRASES[name].format(callee=self._names[callee], request=label_of(request), status=status)
-            yield self._after(name, request, {"http": options}, for_ns, phrase)
+            if not (request.lead_ns and "status" in variant and "handled" not in variant):
+                yield self._after(name, request, {"http": options}, for_ns, phrase)
+            elif request.lead_ns < request.t_ns:  # a gateway refuses a request at its head, which precedes the step
+                if "count" in options and request.http_paths[0].startswith("/"):
+                    options["path"] = glob.escape(request.http_paths[0])
+                yield self._timed(name, request, -request.lead_ns - 1, {"http": options}, for_ns, phrase)
 
     def _delays(self, caller: str) -> Iterator[tuple[str, int]]:
         """A slow reply outlasts the shortest timeout of any node, and a late one the longest of its caller."""

@@ -7,7 +7,7 @@ first pass, and the later ones. Of each kind, three are kept, and the others are
 A step that may commit is always kept, because the data differs after each. That includes every undecoded step.
 
 What also happens while the system is idle goes into a row of its own. Polling never ends, so there a commit is skipped
-if the whole burst of steps around it has occurred before.
+if the whole burst of steps around it has occurred since the last commit of an operation.
 """
 
 from bisect import bisect_right
@@ -77,6 +77,7 @@ def places_of(
     seen: set[tuple[str, _Key]] = set()  # by row, the keys without their last part
     made: Counter[tuple[int, _Key]] = Counter()  # by the number of the call
     kept: Counter[tuple[str, _Key]] = Counter()  # by row
+    commits = 0  # outside the background so far; each may have given a poll new work
     for step, key in zip(steps, keys, strict=True):
         begun = bisect_right(times, step.t_ns)
         if not calls:
@@ -87,7 +88,8 @@ def places_of(
             row = BACKGROUND if key in idle else calls[begun - 1].name if begun else START
         identity: object
         if step.may_commit:
-            identity = bursts[step] if row == BACKGROUND else step
+            identity = (bursts[step], commits) if row == BACKGROUND else step
+            commits += row != BACKGROUND
         elif not calls or row in (START, BACKGROUND):
             identity = key
         else:

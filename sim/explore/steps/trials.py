@@ -70,7 +70,7 @@ class Outcome:
     undecided: str = ""
     """Why the run has no verdict, if no check has failed."""
     fired: tuple[str, ...] = ()
-    """The ids of the faults that were injected."""
+    """The ids of the faults that were injected, and had an effect."""
     fingerprint: str = ""
     is_copy: bool = False
     snapshot_problem: str = ""
@@ -203,7 +203,7 @@ def _finish(running: Running, steps: Callable[[], list[Step]] | None) -> Outcome
         kind = failure_of_crash(error.site)
         return Outcome((Failure(NamedFailure(kind.check, kind.variant), error.site.error, error.site.frames[-1:]),))
     outcome = Outcome(
-        _failures(run), running.limit_message or _why_undecided(run), tuple(fault.id for fault in run.fired),
+        _failures(run), running.limit_message or _why_undecided(run), running.effective_faults(),
         run.fingerprint,
         notes=tuple(note for _, note in run.warnings),
     )  # fmt: skip

@@ -5,7 +5,7 @@ window back from the relay. After a malformed frame, everything passes untouched
 """
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import partial
 from typing import TYPE_CHECKING
@@ -19,6 +19,7 @@ from sim.programs.gateway.copies import http2_copy_of
 from sim.programs.gateway.frames import Direction, data_frame, last_headers, reset, window_bytes, window_update
 from sim.programs.gateway.records import Entry
 from sim.programs.provider.errors import reason_of
+from sim.wire.http import KEPT_BYTES_MAX
 from sim.wire.http2 import GRPC_CODES, Frame, Headers, Stream, grpc_code_for
 from sim.world.units import MS, SECOND
 
@@ -47,6 +48,7 @@ class _Exchange:
     """An exchange meets at most one."""
     has_passed_head: bool = False
     passed_bytes: int = 0
+    unanswered: list[Entry] = field(default_factory=list)
     held: list[Frame] = field(default_factory=list)
 
 
@@ -105,12 +107,22 @@ class Http2Relay:
             self._requests.forward(frame)
         if exchange is None:
             return
-        if (not is_new and exchange.stream.from_client(frame)) or frame.ends_stream:
-            exchange.entry.on_request_end()
+        self._record_messages(exchange, [] if is_new else exchange.stream.from_client(frame))
         if frame.is_reset and exchange.state in (_State.FAILING, _State.STALLED):
             self._drop_held_frames(exchange)
         if exchange.state is _State.REFUSED and (frame.ends_stream or frame.is_reset):
             del self._exchanges[exchange.id]
+
+    def _record_messages(self, exchange: _Exchange, messages: list[bytes]) -> None:
+        """Once the server has answered within a gRPC stream, each further message is a request of its own."""
+        request = exchange.stream.request
+        if request.is_grpc and exchange.stream.response.chunks_before:
+            for message in messages:
+                entry = Entry(self._gateway, self._caller, replace(request, body=bytearray(message[:KEPT_BYTES_MAX])))
+                entry.on_request_end()
+                exchange.unanswered.append(entry)
+        elif messages or request.is_complete:
+            exchange.entry.on_request_end()
 
     def _begin_exchange(self, head: Frame) -> _Exchange:
         stream = Stream()
@@ -141,7 +153,10 @@ class Http2Relay:
             self._meet_head(exchange, frame)
             frame = self._meet_body(exchange, frame, dict(enumerate(chunk_starts, chunks_before)))
         stream.response.chunks_before += len(chunk_starts)
-        exchange.entry.on_response_head(stream.response, is_returned=exchange.state in (_State.PASSING, _State.STALLED))
+        answered = exchange.unanswered if chunks_before else [exchange.entry]  # a later error undoes no answer
+        while answered:
+            is_returned = exchange.state in (_State.PASSING, _State.STALLED)
+            answered.pop().on_response_head(stream.response, is_returned=is_returned)
         exchange.entry.on_progress(stream.response)
         self._dispatch(exchange, frame)
         is_over = frame.is_reset or (frame.ends_stream and stream.request.is_complete)

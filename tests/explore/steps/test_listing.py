@@ -41,3 +41,9 @@ def test_a_heartbeat_is_tried_once_but_hides_no_commits_of_the_same_name():
     beat, *others = rows_of(beats + job)[BACKGROUND]
     assert beat.skipped == 12
     assert [place.step for place in others] == job
+
+
+def test_a_poll_is_tried_again_after_an_operation_may_have_given_it_work():
+    polls = [replace(STEP, t_ns=second * SECOND, is_commit=True) for second in range(1, 15)]
+    order = replace(STEP, t_ns=5 * SECOND + 1, node="n2", name="order", is_commit=True)
+    assert [place.step for place in rows_of([*polls[:5], order, *polls[5:]])[BACKGROUND]] == [polls[1], polls[5]]

@@ -60,6 +60,13 @@ def test_a_finding_shows_its_rows_and_one_line_ignores_a_table(project):
     assert seedstorm.run(finding.case.load().with_({"workload.0.requests.ignore": "attempts_*"})).verdict == "pass"
 
 
+def test_a_system_that_honours_no_key_fails_both_checks_and_the_finding_gives_advice(project):
+    overrides = ("systems.bank.effects.key=[]", "checks=[effects-once]")
+    (finding,) = search(project, "none", "error-after-effect", overrides=overrides).findings
+    assert {failure.kind.check for failure in finding.failures} == {"effects-once", "no-double-effect"}
+    assert all('`effects: {key: "idempotency-key"}`' in failure.because[-1] for failure in finding.failures)
+
+
 def test_work_that_begins_long_after_its_request_has_steps(project):
     result = search(project, "late-work", "lost-request")
     assert "POST /receipts" in {place.step.name for place in result.places if place.was_hit}

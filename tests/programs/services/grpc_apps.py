@@ -25,6 +25,7 @@ def serve():
         "Launch": grpc.unary_unary_rpc_method_handler(launch),
         "Follow": grpc.unary_stream_rpc_method_handler(follow),
     }
+    methods["Talk"] = grpc.stream_stream_rpc_method_handler(lambda requests, _: requests)
     server = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("cluster.Jobs", methods)])
     server.add_insecure_port("0.0.0.0:50051")
     server.start()
@@ -43,6 +44,20 @@ def call(*calls):
         except grpc.RpcError as error:
             code = error.code().name
         print("got", code, count, flush=True)
+
+
+def talk(*messages):
+    """Open a stream, and send each message some time later."""
+
+    def slowly():
+        for message in messages:
+            time.sleep(0.2)
+            yield message.encode()
+
+    try:
+        print("got", *grpc.insecure_channel("cluster:50051").stream_stream("/cluster.Jobs/Talk")(slowly()), flush=True)
+    except grpc.RpcError as error:
+        print("got", error.code().name, flush=True)
 
 
 if __name__ == "__main__":

@@ -14,11 +14,11 @@ from tests.programs.services.running import lines, system, verdict
 pytestmark = needs_linux
 
 
-def load(project, calls, *faults, cluster=None, **scenario):
+def load(project, calls, *faults, cluster=None, mode="call", **scenario):
     project.write(jobs=Path(__file__).with_name("grpc_apps.py").read_text())
     systems = {
         "cluster": system(command="python3 /app/jobs.py serve", ready=50051) | {"role": "external"} | (cluster or {}),
-        "web": system(command=f"python3 /app/jobs.py call {calls}", depends_on=["cluster"], job=True),
+        "web": system(command=f"python3 /app/jobs.py {mode} {calls}", depends_on=["cluster"], job=True),
     }
     return project.load(version=3, duration=f"{len(calls.split()) + 1}s", systems=systems, faults=faults, **scenario)
 
@@ -87,3 +87,14 @@ def test_the_search_tries_both_errors_after_the_effect(project):
 def test_a_declaration_that_could_not_apply_is_refused(project, cluster, message):
     with pytest.raises(ScenarioErrors, match=message):
         load(project, "0:Launch:3", cluster=cluster)
+
+
+@pytest.mark.parametrize(("messages", "status"), [("a b c", "pass"), ("a b a", "fail")])
+def test_each_message_of_a_dialogue_is_an_effect(project, messages, status):
+    run = sim.run(load(project, messages, mode="talk", checks=["effects-once"]))
+    assert (len(run.requests), verdict(run, "effects-once").status) == (3, status)
+
+
+def test_the_search_refuses_a_request_whose_head_precedes_its_step(project):
+    loaded = load(project, "a", mode="talk", checks=[{"never-prints": "got UNAVAILABLE"}])
+    assert len(step_test(loaded, StepTest(faults=("unavailable",))).findings) == 1
