@@ -96,6 +96,8 @@ class Defaults:
 
     If a workload's generic timeout would cut one short, the system takes these defaults without being asked.
     """
+    parameters_with_workload: Mapping[str, object] = field(default_factory=dict)
+    """Further `parameters`, which apply only to a system that has a workload."""
 
 
 SettingsT = TypeVar("SettingsT", bound=Parameters, default=Parameters, covariant=True)
@@ -257,8 +259,8 @@ class Model:
     Such a role also selects servers that are down, and can define a zone. A name in `roles` takes precedence.
     """
     _described_build: object = field(default=None, repr=False, compare=False)
-    defaults: Callable[[Any, bool], Defaults] | None = None
-    """Takes a system's parameters and whether it has a workload. See the scenario key `systems.NAME.defaults`."""
+    defaults: Callable[[Any], Defaults] | None = None
+    """Takes a system's parameters. See the scenario key `systems.NAME.defaults`."""
     assumptions: Callable[[System[Any], RunRecord], Iterable[BrokenAssumption]] = lambda _, __: ()
     """Yields each way in which the faults of a run exceed what the model promises to tolerate."""
     optional_checks: Mapping[str, Callable[[System[Any]], Check]] = field(default_factory=dict)

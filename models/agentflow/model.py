@@ -32,7 +32,7 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(FlowClient, store, script, settings))
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     return Defaults(default_node_count(settings, settings.services), rate="4/s", timeout_ns=30 * SECOND)
 
 

@@ -47,7 +47,7 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(User, settings, layout.store, script))
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     return Defaults(default_node_count(settings, settings.services), rate="1/s", timeout_ns=10 * SECOND)
 
 

@@ -89,12 +89,15 @@ def validate(parameters: Parameters, nodes: int) -> Iterable[tuple[str, str]]:
     return () if problem is None else (("nodes", problem),)
 
 
-def defaults(settings: Settings, has_clients: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     """Retransmission and a journal let the protocols survive lost messages and restarts. Clients need the log."""
-    parameters: dict[str, object] = {"reliable": True, "durable": True}
-    if has_clients and settings.protocol in MULTIVALUED:
-        parameters["service"] = "log"
-    return Defaults(3 * (settings.f or 1) + 1, parameters, rate="4/s", timeout_ns=2 * SECOND)
+    return Defaults(
+        nodes=3 * (settings.f or 1) + 1,
+        parameters={"reliable": True, "durable": True},
+        parameters_with_workload={"service": "log"} if settings.protocol in MULTIVALUED else {},
+        rate="4/s",
+        timeout_ns=2 * SECOND,
+    )
 
 
 MODEL = Model(

@@ -66,7 +66,7 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         yield "contact", "must be longer than the interval 'sync', or peers would time out between two sync rounds"
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     """Most operations are those of customers. Orders expire, and payments are polled, within a short run."""
     nodes = SITES_MIN + 2 + settings.admins + settings.scanners  # with a second storefront and the provider
     mix = dict.fromkeys(ARGUMENT_COUNTS, 1) | {"order": 6, "collect": 3, "serve": 6}

@@ -82,7 +82,7 @@ def _engine_with_longest_sequence(actors: Mapping[str, Actor]) -> list[str]:
     return [max(lengths)[1]] if lengths else []
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     engines = 3 * settings.traffic.models
     return Defaults(settings.routers + engines, rate="1/s", timeout_ns=settings.answer_within)
 

@@ -56,7 +56,7 @@ def validate(parameters: Parameters, servers: int) -> Iterable[tuple[str, str]]:
         yield ("learners" if settings.voters is None else "voters"), f"{members} are more than the {servers} servers"
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     excluded_faults = ("clock-drift", "clock-freeze") if settings.reads == "lease" else ()
     return Defaults(nodes=(settings.voters or 3) + settings.learners, excluded_faults=excluded_faults)
 

@@ -44,7 +44,7 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(ResumeClient, gateway, script, extension))
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     return Defaults(
         default_node_count(settings, APPLICATION_NODES),
         {"quota": 1000},

@@ -140,7 +140,7 @@ ROLES: Mapping[str, Finder] = {
 }
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     expert_nodes = min(max(6, settings.expert_nodes_needed + 1), 100)  # one is spare
     return Defaults(1 + settings.controllers + settings.dispatchers + expert_nodes, rate="4/s", timeout_ns=6 * SECOND)
 

@@ -44,7 +44,7 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
     yield from (("raft", f"{name}: {error}") for name, error in raft.MODEL.validate(settings.raft, replicas))
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     """One group holds the map, and two hold the shards."""
     return Defaults(3 * settings.replicas, rate="20/s", timeout_ns=3 * SECOND, excluded_faults=("clock",))
 

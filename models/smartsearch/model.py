@@ -81,7 +81,7 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         )
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     """Brokers sync each append, so that the log survives a power cut of all of them."""
     workers = 2
     mix = dict.fromkeys(LOG_VERBS, 1) if settings.only_log else {}

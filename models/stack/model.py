@@ -111,9 +111,9 @@ def build_store(system: System[StoreSettings, StoreParts]) -> None:
         system.client(script.client, client)
 
 
-def _store_defaults(settings: StoreSettings, has_clients: bool) -> Defaults:
+def _store_defaults(settings: StoreSettings) -> Defaults:
     assert raft.MODEL.defaults is not None
-    return replace(raft.MODEL.defaults(settings, has_clients), parameters=veristore.QUICK_COLLECTION, rate="10/s")
+    return replace(raft.MODEL.defaults(settings), parameters=veristore.QUICK_COLLECTION, rate="10/s")
 
 
 REPLICATED_STORE = Model(
@@ -341,7 +341,7 @@ def validate(settings: StackSettings, servers: int) -> Iterable[tuple[str, str]]
             yield f"mixture.{name}", message
 
 
-def defaults(settings: StackSettings, _: bool) -> Defaults:
+def defaults(settings: StackSettings) -> Defaults:
     """A training job may wait for a GPU until other jobs have ended, so the timeout allows for several."""
     train_ns = settings.train.high + POLL_INTERVAL
     return Defaults(

@@ -46,7 +46,7 @@ def _nodes_of(kind: type[Actor]) -> Callable[[Mapping[str, Actor]], list[str]]:
     return lambda actors: [name for name, actor in actors.items() if isinstance(actor, kind)]
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     return Defaults(settings.brokers + SINGLE_ROLES + settings.parallelism, rate="20/s")
 
 

@@ -68,7 +68,7 @@ def validate(parameters: Parameters, servers: int) -> Iterable[tuple[str, str]]:
         yield "oracle", "the closed form is for one worker and executions of 0s in containers"
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     return Defaults(rate="1/s", timeout_ns=settings.serve_within)
 
 

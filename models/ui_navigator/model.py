@@ -36,7 +36,7 @@ def build(system: System[Settings, Parts]) -> None:
         system.client(script.client, partial(User, workflow_server, script))
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     """Tasks get one minute instead of five, which shortens the settle phase that `liveness` needs."""
     parameters = {} if {"time_max", "patience"} & settings.model_fields_set else {"time_max": "60s", "patience": "120s"}
     return Defaults(

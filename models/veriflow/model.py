@@ -130,7 +130,7 @@ def validate(settings: Settings, servers: int) -> Iterable[tuple[str, str]]:
         yield "nodes", f"{problem}; GPU nodes are pairs of agent and runtime"
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     gpu_nodes = 4  # each has two servers: an agent and a runtime
     mix = dict.fromkeys(VERBS, 1) | {"submit": 4, "status": 3}
     return Defaults(control_plane_size(settings) + 2 * gpu_nodes, rate="2/s", mix=mix, timeout_ns=5 * SECOND)

@@ -53,7 +53,7 @@ def _in_state(state: str) -> Callable[[Mapping[str, Actor]], Iterable[str]]:
     return find
 
 
-def defaults(_: Settings, __: bool) -> Defaults:
+def defaults(_: Settings) -> Defaults:
     """With synced marks, recovery tells all corruption from torn writes."""
     return Defaults(parameters={**QUICK_COLLECTION, "marks": "synced"}, rate="10/s")
 

@@ -48,5 +48,5 @@ def usage_notes(scenario: Scenario, deployments: Sequence[Deployment], history: 
 def _has_short_timeout(deployment: Deployment) -> bool:
     """Return whether a client gives up sooner than the model's defaults would let it."""
     model, system = deployment.model, deployment.system
-    timeout_ns = None if model.defaults is None else model.defaults(system.parameters, True).timeout_ns
+    timeout_ns = None if model.defaults is None else model.defaults(system.parameters).timeout_ns
     return timeout_ns is not None and any(script.timeout_ns < timeout_ns for script in system.scripts)

@@ -50,7 +50,7 @@ def _exclude_faults(model: Model, system: Entry, data: Entry) -> None:
         return
     written, added = nemesis.get("except", []), nemesis.get("also", [])
     if nemesis.get("auto") is True and isinstance(written, list) and isinstance(added, list):
-        kinds = expanded(model.defaults(_parameters_of(model, system), True).excluded_faults)
+        kinds = expanded(model.defaults(_parameters_of(model, system)).excluded_faults)
         if excluded := [kind for kind in kinds if kind not in expanded(map(str, [*written, *added]))]:
             nemesis["except"] = [*written, *excluded]
 
@@ -89,7 +89,7 @@ def _lacks_time(model: Model, system: Entry, workloads: list[Entry]) -> bool:
     untimed = [entry for entry in workloads if "timeout" not in entry]
     if not untimed:
         return False
-    durations_ns = model.defaults(_parameters_of(model, system), True).durations_ns
+    durations_ns = model.defaults(_parameters_of(model, system)).durations_ns
     slow_verbs = [verb for verb, duration_ns in durations_ns.items() if duration_ns > _GENERIC_TIMEOUT_NS]
     return any(_performs(entry, verb) for entry in untimed for verb in slow_verbs)
 
@@ -103,10 +103,10 @@ def _performs(workload: Entry, verb: str) -> bool:
 
 def _fill_own_defaults(model: Model, system: Entry, workloads: list[Entry]) -> None:
     assert model.defaults is not None
-    has_clients = bool(workloads)
-    parameters = model.defaults(_parameters_of(model, system), has_clients).parameters
+    defaults = model.defaults(_parameters_of(model, system))
+    parameters = _merged(defaults.parameters, defaults.parameters_with_workload if workloads else {})
     system["parameters"] = _merged(parameters, system.get("parameters", {}))
-    defaults = model.defaults(_parameters_of(model, system), has_clients)  # the others may depend on those parameters
+    defaults = model.defaults(_parameters_of(model, system))  # the others may depend on those parameters
     if defaults.nodes is not None:
         system.setdefault("nodes", defaults.nodes)
     for entry in workloads:
