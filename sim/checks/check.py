@@ -1,7 +1,7 @@
 """The interface of the simulator's checks. A check observes the events of a run, and returns a verdict at its end."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from types import FunctionType
 from typing import Any, ClassVar, TypeVar
@@ -50,11 +50,19 @@ class RunRecord:
     """Whether the scenario's network loses messages even without faults."""
     clock_error_ns_max: int = 0
     """How far the scenario lets a server's clock be off by the end of the run, even without faults."""
+    drops: Mapping[tuple[str, str], Sequence[int]] = field(default_factory=dict)
+    """By (source, target), when each message was sent that the link lost. Partitions and crashes do not count."""
+    duplicates: Mapping[tuple[str, str], Sequence[int]] = field(default_factory=dict)
+    """By (source, target), when each message was sent that the link duplicated."""
 
     @cached_property
     def disturbances(self) -> Disturbances:
         """The run's faults, with methods that tell a check whether the faults can explain an anomaly."""
         return Disturbances.of(self.faults, self.end_ns)
+
+    def count_drops(self, source: str, target: str, since_ns: int, until_ns: int) -> int:
+        """Return how many of the messages that were sent in this closed interval the link lost."""
+        return sum(since_ns <= sent_ns <= until_ns for sent_ns in self.drops.get((source, target), ()))
 
     def may_have_emitted(self, kinds: tuple[type[Event], ...]) -> bool:
         """Return False if the run is known to have emitted none of these event types or their subclasses."""

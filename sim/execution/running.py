@@ -549,6 +549,8 @@ class Running:
             requests=self.world.received,
             has_lossy_network=bool(network.loss or network.corrupt or network.missing),
             clock_error_ns_max=abs(clock.offset) + abs(clock.drift) * self.world.now // MILLION,
+            drops=self.world.network.traffic.drops,
+            duplicates=self.world.network.traffic.duplicates,
         )
 
     def _fault_spans(self) -> tuple[FaultSpan, ...]:

@@ -140,6 +140,8 @@ class Link:
         """Record that a message never arrives."""
         _, _, _, _, _, message, sent_ns, cause = packet
         self.traffic.lost += 1
+        if reason in ("lost", "corrupt"):  # the list of faults already tells the checks of cuts and crashes
+            self.traffic.drops.setdefault((self.source, self.target), []).append(sent_ns)
         self.trace.record(
             self.kernel._now, record_types.LOST, self.source, self.target, sent_ns, cause, message, reason
         )
@@ -162,6 +164,7 @@ class Link:
         for copy in copies:
             if copy.arrives:
                 self.traffic.duplicated += 1
+                self.traffic.duplicates.setdefault((self.source, self.target), []).append(self.kernel._now)
                 self._transmit(copy, message, word)
 
     def _packet(self, delay: int, word: int, message: Message) -> Packet:
