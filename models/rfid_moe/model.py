@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
+from itertools import product
 from typing import NamedTuple
 
 from models.patterns.assumptions import crashes_only
@@ -152,6 +153,19 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     if nodes < needed:
         sentence = f"{nodes} expert nodes lack the memory for full service, which needs about {needed}"
         yield BrokenAssumption("capacity", f"{sentence}; omit `nodes`, or raise `vram`", is_for_liveness=True)
+    if node := _falsely_suspected(layout, system.parameters, record):
+        sentence = f"after the faults, the network lost so many heartbeats in a row that {node} could seem dead"
+        yield BrokenAssumption("heartbeats", f"{sentence}; raise `dead_after`", is_for_liveness=True)
+
+
+def _falsely_suspected(layout: Layout, settings: Settings, record: RunRecord) -> str | None:
+    """Return an expert node whose heartbeats to a controller were lost for `dead_after` in the settle phase."""
+    beats = max(1, settings.dead_after // settings.beat)
+    for node, controller in product(layout.nodes, layout.controllers):
+        lost_ns = [t_ns for t_ns in record.drops.get((node, controller), ()) if t_ns >= record.settle_ns]
+        if any(last - first < settings.dead_after for first, last in zip(lost_ns, lost_ns[beats - 1 :], strict=False)):
+            return node
+    return None
 
 
 MODEL = Model(

@@ -1,8 +1,9 @@
 """Checks that a mixture-of-experts cluster recovers from faults, and that popular experts get the extra copies."""
 
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from models.rfid_moe.events import (
+    ExpertOmitted,
     FullService,
     MapChanged,
     NodeStarted,
@@ -10,9 +11,11 @@ from models.rfid_moe.events import (
     ReplyReceived,
     RequestSent,
     ShardState,
+    SubBatchSent,
     TokenCombined,
 )
 from models.rfid_moe.protocol.moe.bank import full_model_of
+from models.rfid_moe.protocol.serving.fallbacks import FIRST_LOSSY_LEVEL
 from models.rfid_moe.protocol.shards import FULL, SHADOW
 from models.rfid_moe.settings import Settings
 from sim import SECOND, Emitted, Event, RunRecord, format_ns
@@ -22,11 +25,23 @@ ANSWER_WITHIN = 6 * SECOND
 E = TypeVar("E", bound=Event)
 
 
+class _Fallback(NamedTuple):
+    """A dispatcher gave up on the exact output of an expert."""
+
+    t_ns: int
+    dispatcher: str
+    layer: int
+    expert: int
+
+
 class Liveness(LivenessCheck):
     """After all faults are healed, the cluster returns to full service in time. Later requests get exact replies.
 
     Full service means that every expert has all its copies. A reply is `degraded` if it is not exact. If the nodes
     that stay up lack the memory for that, each expert still needs one full copy, provided that those fit.
+
+    A network may lose messages even without faults. That excuses a fallback only if the expert has a full copy, and the
+    dispatcher has just lost a message to or from each node that holds one.
     """
 
     def __init__(self, settings: Settings) -> None:
@@ -38,6 +53,7 @@ class Liveness(LivenessCheck):
         self.claim = f"full service within {format_ns(self._recovery_ns)}"
         self._unanswered: dict[str, Emitted[RequestSent]] = {}
         self._inexact_replies: list[tuple[Emitted[RequestSent], Emitted]] = []  # (request, reply)
+        self._fallbacks: list[_Fallback] = []
         self._service_reports: list[Emitted[FullService]] = []
         self._maps: list[Emitted[MapChanged]] = []
         self._shards_needed = settings.layers * settings.experts * (2 if settings.shadows else 1)
@@ -82,6 +98,16 @@ class Liveness(LivenessCheck):
         if sent is not None and emitted.event.degraded:
             self._inexact_replies.append((sent, emitted))
 
+    @sees(SubBatchSent)
+    def on_sub_batch(self, emitted: Emitted[SubBatchSent]) -> None:
+        event = emitted.event
+        if event.fallback_level >= FIRST_LOSSY_LEVEL:
+            self._fallbacks += [_Fallback(emitted.t_ns, emitted.node, event.layer, pair.wanted) for pair in event.pairs]
+
+    @sees(ExpertOmitted)
+    def on_omitted(self, emitted: Emitted[ExpertOmitted]) -> None:
+        self._fallbacks.append(_Fallback(emitted.t_ns, emitted.node, emitted.event.layer, emitted.event.wanted))
+
     def after_settle(self, record: RunRecord) -> None:
         due = record.settle_ns + self._recovery_ns  # all faults are healed at `settle_ns`
         left = len(self._nodes.difference(record.down))
@@ -91,7 +117,7 @@ class Liveness(LivenessCheck):
         else:
             self._require_full_service(record, due)
         for sent, reply in self._inexact_replies:
-            if sent.t_ns >= due:
+            if sent.t_ns >= due and not self.excused(self._drops_explain(record, sent.t_ns, reply.t_ns)):
                 detail = f"{sent.event.request}, sent at {format_ns(sent.t_ns)}, is degraded"
                 self.report_violation(
                     reply, f"{detail}; full service was due at {format_ns(due)}", sent, variant="degraded"
@@ -101,6 +127,25 @@ class Liveness(LivenessCheck):
             if deadline < record.end_ns and sent.t_ns >= record.settle_ns:
                 detail = f"{sent.event.request}, sent at {format_ns(sent.t_ns)}, has no answer"
                 self.report_violation(deadline, detail, sent, variant="unanswered")
+
+    def _drops_explain(self, record: RunRecord, since_ns: int, until_ns: int) -> bool:
+        """Return whether there were lossy fallbacks in this period, and lost messages explain them all."""
+        fallbacks = [fallback for fallback in self._fallbacks if since_ns <= fallback.t_ns <= until_ns]
+        return bool(fallbacks) and all(self._has_lost_every_holder(record, fallback) for fallback in fallbacks)
+
+    def _has_lost_every_holder(self, record: RunRecord, fallback: _Fallback) -> bool:
+        """A node is avoided for `dead_after` after a timeout. Fetches of the expert's `images` may time out too."""
+        settings, (t_ns, dispatcher, layer, expert) = self._settings, fallback
+        since_ns = t_ns - settings.dead_after - (2 + settings.images) * settings.step_timeout
+        for change in _in_effect(self._maps, since_ns, t_ns):
+            holders = _holders(change, layer, expert)
+            if holders and all(
+                record.count_drops(dispatcher, node, since_ns, t_ns)
+                or record.count_drops(node, dispatcher, since_ns, t_ns)
+                for node in holders
+            ):
+                return True
+        return False
 
     def _require_full_service(self, record: RunRecord, due: int) -> None:
         levels = _in_effect(self._service_reports, record.settle_ns, due)
@@ -123,6 +168,12 @@ class Liveness(LivenessCheck):
         if maps and max(map(len, served)) < experts:
             detail = f"{experts - len(served[-1])} experts had no full copy at {format_ns(due)}, though those would fit"
             self.report_violation(due, detail, maps[-1], variant="unplaced")
+
+
+def _holders(change: Emitted[MapChanged], layer: int, expert: int) -> set[str]:
+    """Return the nodes that hold a full copy of the expert."""
+    copies = change.event.map.copies
+    return {copy.node for copy in copies if (copy.layer, copy.expert, copy.kind) == (layer, expert, FULL)}
 
 
 def _in_effect(changes: list[Emitted[E]], begin_ns: int, end_ns: int) -> list[Emitted[E]]:
