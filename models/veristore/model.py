@@ -14,7 +14,7 @@ from models.veristore import events
 from models.veristore.aliases import ALIASES
 from models.veristore.clients.client import VERBS, StoreClient
 from models.veristore.invariants.client_checks import KV_CHECKS, OBJECT_CHECKS, SINGLE_NODE_CHECKS
-from models.veristore.invariants.engine_checks import ENGINE_CHECKS
+from models.veristore.invariants.engine_checks import ENGINE_CHECKS, primary_and_standby
 from models.veristore.invariants.landmarks import ENGINE_LANDMARKS, OBJECT_LANDMARKS
 from models.veristore.mutants import MUTANTS
 from models.veristore.protocol.engine.recovery import FAULTY, READY
@@ -63,7 +63,8 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     yield from honest_nodes(record)
     yield from intact_messages(record)
     yield from truthful_disks(record, system.servers)
-    primaries = system.servers[:1] if system.parameters.standby else system.servers
+    _, standby = primary_and_standby(system)
+    primaries = [server for server in system.servers if server != standby]
     yield from intact_disks(record, wiped_servers(record, primaries))
 
 

@@ -5,13 +5,14 @@ from typing import Any
 
 from models.veristore.invariants.answers import AnswersRight
 from models.veristore.invariants.chunks import ReachableKept
+from models.veristore.invariants.engine_checks import primary_and_standby
 from models.veristore.invariants.lists import ListCommitted
 from models.veristore.invariants.objects import ObjectWhole, OneWinner
 from models.veristore.invariants.replay_filter import ReplayFilter
 from models.veristore.invariants.retention import RetentionKept
 from models.veristore.invariants.uploads import TerminalUpload, UploadsCollected
 from models.veristore.invariants.values import BatchWhole, DeletedUnseen
-from models.veristore.settings import ClientSettings
+from models.veristore.settings import ClientSettings, Settings
 from sim import Check, System
 
 KV_CHECKS: Mapping[str, Callable[[System], Check]] = {
@@ -20,24 +21,31 @@ KV_CHECKS: Mapping[str, Callable[[System], Check]] = {
 }
 
 
+def _filter_for_independent_stores(system: System[Any]) -> ReplayFilter:
+    if not isinstance(system.parameters, Settings):  # another model hosts the stores, so there is no standby
+        return ReplayFilter()
+    primary, standby = primary_and_standby(system)
+    return ReplayFilter(primaries={standby: primary} if standby else None)
+
+
 def object_checks(*, replicated: bool) -> Mapping[str, Callable[[System[Any]], Check]]:
     """Return the object checks. Set `replicated` if the nodes are replicas of one store."""
 
-    def replay_filter() -> ReplayFilter:
-        return ReplayFilter(replicated=replicated)  # drops the events that a store repeats when it replays its log
+    def replay_filter(system: System[Any]) -> ReplayFilter:
+        return ReplayFilter(replicated=True) if replicated else _filter_for_independent_stores(system)
 
     def uploads_collected(system: System[ClientSettings]) -> Check:
         settings = system.parameters
         return UploadsCollected(
-            replay_filter(), settings.upload_ttl, settings.grace, settings.collect_every, settings.tick_every
+            replay_filter(system), settings.upload_ttl, settings.grace, settings.collect_every, settings.tick_every
         )
 
     return {
-        "object-whole": lambda _: ObjectWhole(replay_filter()),
-        "one-winner": lambda _: OneWinner(replay_filter()),
-        "list-committed": lambda _: ListCommitted(replay_filter()),
-        "reachable-kept": lambda _: ReachableKept(replay_filter()),
-        "terminal-upload": lambda _: TerminalUpload(replay_filter()),
+        "object-whole": lambda system: ObjectWhole(replay_filter(system)),
+        "one-winner": lambda system: OneWinner(replay_filter(system)),
+        "list-committed": lambda system: ListCommitted(replay_filter(system)),
+        "reachable-kept": lambda system: ReachableKept(replay_filter(system)),
+        "terminal-upload": lambda system: TerminalUpload(replay_filter(system)),
         "uploads-collected": uploads_collected,
     }
 
@@ -46,5 +54,5 @@ OBJECT_CHECKS = object_checks(replicated=False)
 
 SINGLE_NODE_CHECKS: Mapping[str, Callable[[System[Any]], Check]] = {
     "answers-right": lambda system: AnswersRight(system.parameters.upload_ttl),
-    "retention-kept": lambda system: RetentionKept(system.parameters),
+    "retention-kept": lambda system: RetentionKept(system.parameters, _filter_for_independent_stores(system)),
 }

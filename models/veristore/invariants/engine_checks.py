@@ -11,7 +11,7 @@ from models.veristore.settings import Settings
 from sim import Check, System
 
 
-def _standby(system: System[Settings]) -> tuple[str, str]:
+def primary_and_standby(system: System[Settings]) -> tuple[str, str]:
     """Return the names of the primary and its standby. The second is empty if there is no standby."""
     first, *others = system.servers
     has_standby = system.parameters.standby and bool(others)
@@ -37,7 +37,7 @@ ENGINE_CHECKS: Mapping[str, Callable[[System[Settings]], Check]] = {
     "snapshot-equal": lambda system: SnapshotEqual(system.shared(ShadowLogs)),
     "log-floor": lambda _: LogFloor(),
     "space-reclaimed": lambda _: SpaceReclaimed(),
-    "standby-follows": lambda system: StandbyFollows(*_standby(system)),
-    "standby-same": lambda system: StandbySame(*_standby(system)),
+    "standby-follows": lambda system: StandbyFollows(*primary_and_standby(system)),
+    "standby-same": lambda system: StandbySame(*primary_and_standby(system)),
     "recovery-ends": lambda _: RecoveryEnds(),
 }

@@ -43,9 +43,9 @@ class RetentionKept(Invariant):
     claim = "garbage was kept for the promised time, and then deleted"
     events_under_test = (UploadChanged,)
 
-    def __init__(self, settings: ClientSettings) -> None:
+    def __init__(self, settings: ClientSettings, replay_filter: ReplayFilter) -> None:
         self._settings = settings
-        self._replay_filter = ReplayFilter()
+        self._replay_filter = replay_filter
         self._stores: dict[str, _Store] = {}
 
     @sees(Ticked, ObjectCommitted, ObjectDeleted, UploadChanged, PartChanged, ChunkWritten, ChunkCollected)
