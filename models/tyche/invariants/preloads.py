@@ -14,6 +14,8 @@ from sim.invariants import Invariant, node_and_time, sees
 Key = tuple[str, int, int]
 """(function, controller incarnation, sequence number)"""
 FINAL_STATES = (events.USED, events.DROPPED, events.KILLED, events.LOST)
+DELIVERY_NS_MAX = SECOND
+"""How long a command may take to reach a worker without faults."""
 OUTDATED_SECONDS_MAX = 10
 """How long a node may keep sending an outdated epoch or incarnation number after the faults end, in seconds.
 
@@ -34,6 +36,52 @@ def describe(key: Key) -> str:
     return f"preload {key[1]}.{key[2]} of {key[0]}"
 
 
+class _StartCommands:
+    """Tells whether a worker may have missed the command that starts a preload, even without a fault.
+
+    That command is sent only once. It is a load, or a request that tells the worker to keep the model afterwards.
+    """
+
+    def __init__(self) -> None:
+        self._sent: dict[Key, tuple[str, str, int]] = {}  # (controller, worker, time)
+        self._last_load: dict[tuple[str, str], tuple[Key, int]] = {}  # (worker, function) -> (key, time)
+        self._asked: dict[str, Emitted] = {}  # by request
+        self._last_request = ""
+        self._unrouted: dict[str, Key] = {}  # request -> the preload that keeps its model
+        self._requests: dict[Key, str] = {}  # the inverse, including routed requests
+        self.raced: set[Key] = set()
+        """The loads that their unload, or the function's next request, may have overtaken. A worker ignores those."""
+
+    def observe(self, emitted: Emitted) -> None:
+        event = emitted.event
+        if isinstance(event, events.Asked):
+            self._asked.setdefault(event.request, emitted)
+        elif isinstance(event, events.Arrived):
+            self._last_request = event.request
+        elif isinstance(event, events.Predicted) and event.keep:
+            self._unrouted[self._last_request] = key_of(event)
+            self._requests[key_of(event)] = self._last_request
+        elif isinstance(event, events.CommandSent) and event.verb == "load":
+            self._sent.setdefault(key_of(event), (emitted.node, event.worker, emitted.t_ns))
+            self._last_load[event.worker, event.function] = key_of(event), emitted.t_ns
+        elif isinstance(event, events.CommandSent | events.Routed):
+            load, sent_ns = self._last_load.get((event.worker, event.function), (None, 0))
+            if load is not None and emitted.t_ns - sent_ns <= DELIVERY_NS_MAX:
+                self.raced.add(load)
+        if isinstance(event, events.Routed) and (key := self._unrouted.pop(event.request, None)):
+            self._sent[key] = emitted.node, event.worker, emitted.t_ns
+
+    def is_lost_or_replaced(self, key: Key, record: RunRecord) -> bool:
+        """The controller forwards a duplicate request without the order to keep the model, and it may arrive first."""
+        if key not in self._sent:
+            return False
+        controller, worker, sent_ns = self._sent[key]
+        asked = self._asked.get(self._requests.get(key, ""))
+        if asked is not None and asked.t_ns in record.duplicates.get((asked.node, controller), ()):
+            return True
+        return sent_ns in record.drops.get((controller, worker), ())
+
+
 class EndsOnce(TimingInvariant):
     """Each preload reaches exactly one final state, at most a second after its planned unload."""
 
@@ -51,6 +99,11 @@ class EndsOnce(TimingInvariant):
         self._sees_deliveries = settings.debug_events
         self._undelivered: set[Key] = set()  # loads that were sent, and that no worker is known to have received
         self._newest_received: dict[tuple[str, str], tuple[Key, bool]] = {}  # (worker, function) -> (key, is unload)
+        self._starts = _StartCommands()
+
+    @sees(events.Asked, events.Arrived, events.Predicted, events.Routed, events.CommandSent)
+    def on_step(self, emitted: Emitted) -> None:
+        self._starts.observe(emitted)
 
     @sees(events.CommandSent, CommandReceived)
     def on_command(self, emitted: Emitted[events.CommandSent | CommandReceived]) -> None:
@@ -131,7 +184,11 @@ class EndsOnce(TimingInvariant):
                 continue
             # A load is sent only once. Even without a fault it may be lost, or be overtaken by a later command. No
             # worker then ends the preload.
-            if key in self._undelivered and (self._sees_deliveries or self.excused(faults)):
+            if key in self._undelivered and (
+                self._sees_deliveries or key in self._starts.raced or self.excused(faults)
+            ):
+                continue
+            if self.excused(self._starts.is_lost_or_replaced(key, record)):
                 continue
             if not self.excused(faults.during(planned - 10 * SECOND, due)):
                 detail = f"{describe(key)} was due to end at {format_ns(drop_at)}, but never ended"
