@@ -89,17 +89,18 @@ def test_the_causal_trace_of_a_claim_that_was_lost_has_the_pause_and_both_runs()
     )
 
 
-def test_the_lead_says_that_every_layer_kept_its_invariants_or_which_broke_one() -> None:
+def test_the_lead_says_which_layers_are_undecided_or_which_broke_an_invariant() -> None:
     failing, layered, trace = told("key-per-attempt", "lost-reply")
     lead = layer_summary(failing, failing.failed[0], trace, layered)
     assert lead.startswith(
-        "every layer kept its own guarantees; exactly-once-end-to-end broke between them: it shows at "
+        "no layer broke a guarantee of its own (undecided: veristore, metadata, smartsearch, agentflow); "
+        "exactly-once-end-to-end broke between them: it shows at "
     )
     assert "agentflow/notifier" in lead
     failing, layered, trace = told("agentflow/completes-twice", "layers")
     lead = layer_summary(failing, failing.failed[0], trace, layered)
     assert lead.startswith(
-        "veristore and metadata and smartsearch kept all guarantees; agentflow is the lowest layer that"
+        "veristore and metadata and smartsearch broke no guarantee; agentflow is the lowest layer that"
     )
 
 

@@ -24,12 +24,17 @@ class LowestViolation(Check):
     @override
     def conclude(self, record: RunRecord) -> Verdict:
         violations, summary = self._verdicts.violations(), self._verdicts.summary()
+        undecided = self._verdicts.undecided_layers()
+        if not violations and undecided:  # the undecided checks themselves make the run's result unknown
+            detail = f"no layer broke a guarantee of its own (undecided: {', '.join(undecided)})"
+            return Verdict(self.name, "pass", detail, because=summary)
         if not violations:
             return Verdict(self.name, "pass", "every layer kept its own guarantees", because=summary)
         layers = tuple(violation.check.partition("/")[0] for violation in violations)
         lowest, layer = violations[0], layers[0]
         below = self._verdicts.passing_below(layer)
-        detail = f"{' and '.join(below)} kept all guarantees; " if below else ""
+        outcome = "broke no guarantee" if set(below) & set(undecided) else "kept all guarantees"
+        detail = f"{' and '.join(below)} {outcome}; " if below else ""
         detail += f"{layer} is the lowest layer that has a violation: {lowest.check}: {lowest.detail}"
         variant = f"{lowest.check}/{lowest.variant}".rstrip("/")
         return replace(

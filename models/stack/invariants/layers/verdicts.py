@@ -51,6 +51,9 @@ class LayerVerdicts:
         """Return each layer's earliest violation, lowest layer first."""
         return [first for layer in LAYER_ORDER if (first := self._first_violation(layer)) is not None]
 
+    def undecided_layers(self) -> list[str]:
+        return [layer for layer in LAYER_ORDER if any(verdict.undecided for verdict in self._verdicts.get(layer, ()))]
+
     def passing_below(self, layer: str) -> list[str]:
         below = LAYER_ORDER[: LAYER_ORDER.index(layer)]
         return [name for name in below if name in self._verdicts and self._first_violation(name) is None]
