@@ -269,6 +269,8 @@ class Model:
     """By the parameter that turns it on, a function that adds an optional part's checks, roles and mutants."""
     example_parameters: Mapping[str, object] = field(default_factory=dict)
     """For a model that runs the user's own code, the parameters that `sim new --model` writes as placeholders."""
+    example_note: str = ""
+    """A comment that `sim new --model` writes above the system, such as why the scenario is expected to fail."""
     hides_leader_from_nemesis: bool = False
     """Whether random faults use the role `leader` only under `defaults: model`.
 

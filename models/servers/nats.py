@@ -41,4 +41,8 @@ MODEL = recipe(
     client="nats:Client",
     library=("nats", "nats-py"),
     needs_only_majority=always,
+    example_note=(
+        "Expect `linearizable` to fail: JetStream answers before it syncs, so a power cut loses acknowledged writes. "
+        "To test the other faults, write `nemesis: {auto: true, except: [power-cut]}`."
+    ),
 )

@@ -132,6 +132,7 @@ def recipe(
     verbs: Mapping[str, int] | None = None,
     make_target: str = "servers",
     needs_only_majority: Callable[[Mapping[str, object]], bool] = lambda _: False,
+    example_note: str = "",
 ) -> Model:
     """Create the model of a server.
 
@@ -186,4 +187,5 @@ def recipe(
         runs="programs",
         default_role="store",
         needs_only_majority=needs_only_majority,
+        example_note=example_note,
     )

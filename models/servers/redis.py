@@ -54,4 +54,15 @@ def command(settings: Settings, hosts: Sequence[str], index: int) -> Command:
     )
 
 
-MODEL = recipe("redis", "the real Redis", Settings, command, client="redis:Client", library=("redis", "redis"))
+MODEL = recipe(
+    "redis",
+    "the real Redis",
+    Settings,
+    command,
+    client="redis:Client",
+    library=("redis", "redis"),
+    example_note=(
+        "Expect `linearizable` to fail: by default Redis only takes snapshots, so a crash loses acknowledged writes. "
+        "To keep them, add `parameters: {options: {appendonly: true, appendfsync: always}, repair_aof: true}`."
+    ),
+)

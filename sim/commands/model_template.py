@@ -59,6 +59,8 @@ def _checks_for(model: Model) -> list[str]:
 
 
 def _system_hint(model: Model) -> str:
+    if model.example_note:
+        return model.example_note
     if model.example_parameters:
         return "Replace these parameters with the names of your own code."
     if model.is_program and "options" in model.parameters.model_fields:
