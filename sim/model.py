@@ -308,7 +308,9 @@ class Model:
         if self.build is origin.build and issubclass(self.parameters, origin.parameters):
             return
         neutral: dict[str, object] = {"defaults": None, "assumptions": Model.assumptions}
-        neutral |= {"optional_checks": {}, "extensions": {}, "example_parameters": {}}
+        neutral |= {"optional_checks": {}, "example_parameters": {}, "example_note": ""}
+        if not issubclass(self.parameters, origin.parameters):  # a parameter that is still accepted keeps its checks
+            neutral["extensions"] = {}
         if origin.defaults is not None:  # copies of other models, such as `program`, rely on inheriting this
             neutral["verbs_of"] = None
         for name, value in neutral.items():
