@@ -4,8 +4,12 @@ from dataclasses import replace
 
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
+from msgspec import structs
 
 import sim
+from models.rfid_moe.protocol.serving.dispatch import Dispatch
+from models.tyche.protocol.activations import Activations
+from models.tyche.protocol.containers import Loads
 from sim.cli import main
 from sim.model import find_model, model_names
 from sim.scenario.loader import load_text
@@ -54,6 +58,12 @@ def test_sim_new_says_what_a_model_of_programs_still_needs(tmp_path, capsys):
     assert (tmp_path / "mine.yaml").exists()
 
 
+@pytest.mark.parametrize("model", ["redis", "nats"])
+def test_sim_new_says_why_the_scenario_of_a_server_fails(model, tmp_path):
+    assert main(["new", "--model", model, "-o", str(tmp_path)]) == 0
+    assert "# Expect `linearizable` to fail: " in (tmp_path / f"{model}.yaml").read_text()
+
+
 def test_sim_new_refuses_a_misspelt_model_and_an_existing_file(tmp_path, capsys):
     (tmp_path / "raft.yaml").write_text("mine")
     assert main(["new", "--model", "rafd", "-o", str(tmp_path)]) == 4
@@ -78,12 +88,95 @@ FORMER_FALSE_ALARMS = {
     "scan-of-unknown-product": """
         systems: {main: {model: gandom}}
         workload: {clients: 1, keys: 10, mix: {deliver: 1}, until: 4s}""",
+    "lost-message-causes-a-fallback": """
+        seed: 905
+        duration: 6s
+        systems: {main: {model: rfid_moe}}
+        network: {loss: 0.5%}
+        workload: {clients: 2, rate: 5/s, mix: {ask: 2}}
+        faults:
+          - {at: 2s, for: 5s, duplicate: 50%}
+          - {at: 1s, for: 1s, partition: {groups: [[role:only:0/3], others]}}
+          - {at: 2s, link: {from: role:hottest, latency: 200ms}}""",
+    "standby-gets-an-upload-in-a-snapshot": """
+        seed: 766
+        duration: 6s
+        systems:
+          main: {model: veristore, parameters: {memtable_max: 4096, standby: true, group_window: 5ms}}
+          kv: {model: raft}
+        workload: {clients: 1, rate: 1/s, keys: 10, system: main}""",
+    "unload-overtakes-its-load": """
+        seed: 586
+        duration: 10s
+        systems: {main: {model: tyche, parameters: {gpus: 1}}}
+        network: {latency: 1ms..10ms}
+        workload: {clients: 3, rate: 5/s}
+        faults: [{at: 3s, for: 200ms, disk: {nodes: clients, stall: 500ms}}]""",
+    "order-to-keep-a-model-is-lost": """
+        seed: 3
+        duration: 6s
+        systems: {main: {model: tyche, parameters: {policy: histogram}}}
+        network: {loss: 2%}
+        workload: {clients: 3, rate: 5/s}""",
+    "duplicate-overtakes-the-order-to-keep-a-model": """
+        seed: 8
+        duration: 6s
+        systems: {main: {model: tyche, parameters: {policy: histogram}}}
+        network: {duplicate: 5%, reorder: 30%}
+        workload: {clients: 3, rate: 5/s}""",
 }
+
+
+def former_false_alarm(name):
+    return f"        version: 3\n        settle: auto{FORMER_FALSE_ALARMS[name]}"
 
 
 @pytest.mark.parametrize("name", FORMER_FALSE_ALARMS)
 def test_a_former_false_alarm_passes(name):
-    assert outcome_of(f"        version: 3\n        settle: auto{FORMER_FALSE_ALARMS[name]}") == ("pass", "")
+    assert outcome_of(former_false_alarm(name)) == ("pass", "")
+
+
+def test_a_lossy_network_does_not_excuse_an_expert_that_always_times_out(monkeypatch):
+    accept = Dispatch.on_computed
+
+    def ignore_one_expert(dispatch, computed):
+        sub_batch = dispatch._sub_batches[computed.number]
+        if not any((sub_batch.layer, target.expert, target.kind) == (0, 0, "full") for target in sub_batch.targets):
+            accept(dispatch, computed)
+
+    monkeypatch.setattr(Dispatch, "on_computed", ignore_one_expert)
+    run = sim.run(load_text(former_false_alarm("lost-message-causes-a-fallback")).with_(faults=[]))
+    assert ("liveness", "degraded") in [(verdict.check, verdict.variant) for verdict in run.failed]
+    assert not run.broken_assumptions
+
+
+def test_a_network_that_loses_many_heartbeats_is_outside_the_fault_model():
+    kind, detail = outcome_of(former_false_alarm("lost-message-causes-a-fallback").replace("0.5%", "25%"))
+    assert kind == "outside the fault model"
+    assert "raise `dead_after`" in detail
+
+
+@pytest.mark.parametrize(
+    "name",
+    ["unload-overtakes-its-load", "order-to-keep-a-model-is-lost", "duplicate-overtakes-the-order-to-keep-a-model"],
+)
+def test_an_unreliable_network_does_not_excuse_a_worker_that_starts_no_preload(name, monkeypatch):
+    monkeypatch.setattr(Loads, "load", lambda *_: None)
+    accept = Activations.accept
+    monkeypatch.setattr(Activations, "accept", lambda own, command: accept(own, structs.replace(command, keep_ns=0)))
+    run = sim.run(load_text(former_false_alarm(name)))
+    assert ("ends-once", "never-ended") in [(verdict.check, verdict.variant) for verdict in run.failed]
+
+
+@pytest.mark.parametrize(("node", "kind"), [("n2", "outside the fault model"), ("n3", "pass")])
+def test_only_the_standby_of_veristore_may_be_wiped(node, kind):
+    text = f"""
+        version: 3
+        settle: auto
+        systems: {{main: {{model: veristore, parameters: {{standby: true}}}}}}
+        workload: {{clients: 3}}
+        faults: [{{at: 3s, for: 1s, crash: {{nodes: {node}, disk: wipe}}}}]"""
+    assert outcome_of(text).kind == kind
 
 
 @pytest.mark.parametrize(
@@ -116,6 +209,15 @@ def test_settle_auto_is_long_enough_to_show_a_planted_bug_of_liveness(name):
     fault_phase = f"{recipe.scenario.duration - recipe.scenario.settle}ns"
     auto = recipe.with_({f"systems.{system}.defaults": "generic"}, settle="auto", duration=fault_phase)
     assert sim.run(auto, recorded().get(name)).as_expected
+
+
+def test_a_copy_of_the_stack_with_its_own_build_still_checks_the_organisations():
+    stack = find_model("stack")
+    copy = replace(stack, build=lambda _: None)
+    extended = copy.extended({"organisations": True})
+    assert extended.build is copy.build
+    assert set(extended.checks) == set(stack.extended({"organisations": True}).checks) > set(stack.checks)
+    assert not replace(stack, parameters=sim.Parameters).extensions
 
 
 def test_a_copy_of_a_model_inherits_only_the_claims_that_still_describe_it():
