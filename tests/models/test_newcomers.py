@@ -150,6 +150,16 @@ def test_a_lossy_network_does_not_excuse_an_expert_that_always_times_out(monkeyp
     assert not run.broken_assumptions
 
 
+def test_a_controller_that_stays_down_fails_only_liveness():
+    text = """
+        version: 3
+        settle: auto
+        systems: {main: {model: tyche, parameters: {policy: histogram}}}
+        workload: {operations: [{at: 900ms, invoke: classify}]}
+        faults: [{at: 1s, crash: {nodes: role:controller, restart: never}}]"""
+    assert [verdict.check for verdict in sim.run(load_text(text)).failed] == ["liveness"]
+
+
 def test_a_network_that_loses_many_heartbeats_is_outside_the_fault_model():
     kind, detail = outcome_of(former_false_alarm("lost-message-causes-a-fallback").replace("0.5%", "25%"))
     assert kind == "outside the fault model"

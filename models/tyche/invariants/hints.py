@@ -119,8 +119,10 @@ class HintCorrected(Invariant):
         """Report a hint that was wrong for too long.
 
         After a fault heals, the controller gets an extra `lost_after` before the time starts to count. The faults
-        of other workers explain nothing.
+        of other workers explain nothing. A controller that never restarts has no table after its crash.
         """
+        crashes = record.disturbances.on(record.servers[0]).causing("down")
+        until = min([until, *(crash.since_ns for crash in crashes if crash.impact.is_permanent)])
         if until - since.t_ns <= self._wrong_ns_max:
             return
         worker = self._workers.get(container)
