@@ -98,6 +98,12 @@ FORMER_FALSE_ALARMS = {
           - {at: 2s, for: 5s, duplicate: 50%}
           - {at: 1s, for: 1s, partition: {groups: [[role:only:0/3], others]}}
           - {at: 2s, link: {from: role:hottest, latency: 200ms}}""",
+    "new-leader-has-not-heard-of-a-restart": """
+        seed: 901
+        systems: {main: {model: rfid_moe, parameters: {experts: 16, top: 2}}}
+        workload: {rate: 2/s, until: 15s}
+        faults: [{every: 2s, for: 2s, link: {from: clients, loss: 50%}}]
+        nemesis: auto""",
     "standby-gets-an-upload-in-a-snapshot": """
         seed: 766
         duration: 6s

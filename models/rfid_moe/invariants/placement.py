@@ -245,6 +245,11 @@ class NoCoverageGap(Invariant):
         if event.new_state == DRAINING and event.kind != SHADOW and event.why != EXTERNAL_CLAIM:
             self._check_drain(emitted, event)
 
+    @sees(NodeStarted)
+    def on_node_start(self, emitted: Emitted[NodeStarted]) -> None:
+        """A restart empties the VRAM, even if a new leader still lists the node's earlier epoch as alive."""
+        self._ready = {row: ready for row, ready in self._ready.items() if ready.node != emitted.node}
+
     @sees(LeaderElected)
     def on_new_leader(self, _: Emitted[LeaderElected]) -> None:
         self._evicted_for_claim.clear()
