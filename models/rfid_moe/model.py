@@ -22,7 +22,7 @@ from models.rfid_moe.protocol.parts import Parts
 from models.rfid_moe.protocol.shards import LOADING
 from models.rfid_moe.settings import Settings
 from sim import SECOND, Actor, Model, RunRecord, System
-from sim.invariants import BrokenAssumption
+from sim.invariants import BrokenAssumption, join_names
 from sim.parameters import Defaults
 
 NODES_MIN = 2
@@ -153,9 +153,22 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     if nodes < needed:
         sentence = f"{nodes} expert nodes lack the memory for full service, which needs about {needed}"
         yield BrokenAssumption("capacity", f"{sentence}; omit `nodes`, or raise `vram`", is_for_liveness=True)
+    if holders := _lost_image_holders(layout, system.parameters, record):
+        sentence = f"{join_names(holders)} stayed down, and no other node stores the weights of one of their experts"
+        yield BrokenAssumption("lost-weights", f"{sentence}; raise `images`", is_for_liveness=True)
     if node := _falsely_suspected(layout, system.parameters, record):
         sentence = f"after the faults, the network lost so many heartbeats in a row that {node} could seem dead"
         yield BrokenAssumption("heartbeats", f"{sentence}; raise `dead_after`", is_for_liveness=True)
+
+
+def _lost_image_holders(layout: Layout, settings: Settings, record: RunRecord) -> tuple[str, ...]:
+    """Return the nodes that store some expert's weights on disk, if all of them stay down."""
+    stored_weights = StoredWeights(layout.nodes, settings, releases={})
+    for layer, expert in product(range(settings.layers), range(settings.experts)):
+        holders = stored_weights.nodes_storing(layer, expert)
+        if set(holders) <= set(record.down):
+            return holders
+    return ()
 
 
 def _falsely_suspected(layout: Layout, settings: Settings, record: RunRecord) -> str | None:

@@ -166,6 +166,18 @@ def test_a_controller_that_stays_down_fails_only_liveness():
     assert [verdict.check for verdict in sim.run(load_text(text)).failed] == ["liveness"]
 
 
+@pytest.mark.parametrize(("images", "kind"), [(2, "outside the fault model"), (6, "pass")])
+def test_an_expert_needs_one_running_node_that_stores_its_weights(images, kind):
+    text = f"""
+        version: 3
+        seed: 684
+        settle: auto
+        systems: {{main: {{model: rfid_moe, parameters: {{top: 2, dispatchers: 1, images: {images}}}}}}}
+        workload: {{}}
+        faults: [{{every: 2s, for: 1s, crash: {{nodes: role:only:0/3, restart: never}}}}]"""
+    assert outcome_of(text).kind == kind
+
+
 def test_a_network_that_loses_many_heartbeats_is_outside_the_fault_model():
     kind, detail = outcome_of(former_false_alarm("lost-message-causes-a-fallback").replace("0.5%", "25%"))
     assert kind == "outside the fault model"
