@@ -96,6 +96,8 @@ class Defaults:
 
     If a workload's generic timeout would cut one short, the system takes these defaults without being asked.
     """
+    parameters_with_workload: Mapping[str, object] = field(default_factory=dict)
+    """Further `parameters`, which apply only to a system that has a workload."""
 
 
 SettingsT = TypeVar("SettingsT", bound=Parameters, default=Parameters, covariant=True)
@@ -257,8 +259,8 @@ class Model:
     Such a role also selects servers that are down, and can define a zone. A name in `roles` takes precedence.
     """
     _described_build: object = field(default=None, repr=False, compare=False)
-    defaults: Callable[[Any, bool], Defaults] | None = None
-    """Takes a system's parameters and whether it has a workload. See the scenario key `systems.NAME.defaults`."""
+    defaults: Callable[[Any], Defaults] | None = None
+    """Takes a system's parameters. See the scenario key `systems.NAME.defaults`."""
     assumptions: Callable[[System[Any], RunRecord], Iterable[BrokenAssumption]] = lambda _, __: ()
     """Yields each way in which the faults of a run exceed what the model promises to tolerate."""
     optional_checks: Mapping[str, Callable[[System[Any]], Check]] = field(default_factory=dict)
@@ -267,6 +269,8 @@ class Model:
     """By the parameter that turns it on, a function that adds an optional part's checks, roles and mutants."""
     example_parameters: Mapping[str, object] = field(default_factory=dict)
     """For a model that runs the user's own code, the parameters that `sim new --model` writes as placeholders."""
+    example_note: str = ""
+    """A comment that `sim new --model` writes above the system, such as why the scenario is expected to fail."""
     hides_leader_from_nemesis: bool = False
     """Whether random faults use the role `leader` only under `defaults: model`.
 
@@ -306,7 +310,9 @@ class Model:
         if self.build is origin.build and issubclass(self.parameters, origin.parameters):
             return
         neutral: dict[str, object] = {"defaults": None, "assumptions": Model.assumptions}
-        neutral |= {"optional_checks": {}, "extensions": {}, "example_parameters": {}}
+        neutral |= {"optional_checks": {}, "example_parameters": {}, "example_note": ""}
+        if not issubclass(self.parameters, origin.parameters):  # a parameter that is still accepted keeps its checks
+            neutral["extensions"] = {}
         if origin.defaults is not None:  # copies of other models, such as `program`, rely on inheriting this
             neutral["verbs_of"] = None
         for name, value in neutral.items():

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
+from itertools import product
 from typing import NamedTuple
 
 from models.patterns.assumptions import crashes_only
@@ -21,7 +22,7 @@ from models.rfid_moe.protocol.parts import Parts
 from models.rfid_moe.protocol.shards import LOADING
 from models.rfid_moe.settings import Settings
 from sim import SECOND, Actor, Model, RunRecord, System
-from sim.invariants import BrokenAssumption
+from sim.invariants import BrokenAssumption, join_names
 from sim.parameters import Defaults
 
 NODES_MIN = 2
@@ -140,7 +141,7 @@ ROLES: Mapping[str, Finder] = {
 }
 
 
-def defaults(settings: Settings, _: bool) -> Defaults:
+def defaults(settings: Settings) -> Defaults:
     expert_nodes = min(max(6, settings.expert_nodes_needed + 1), 100)  # one is spare
     return Defaults(1 + settings.controllers + settings.dispatchers + expert_nodes, rate="4/s", timeout_ns=6 * SECOND)
 
@@ -152,6 +153,32 @@ def broken_assumptions(system: System[Settings], record: RunRecord) -> Iterator[
     if nodes < needed:
         sentence = f"{nodes} expert nodes lack the memory for full service, which needs about {needed}"
         yield BrokenAssumption("capacity", f"{sentence}; omit `nodes`, or raise `vram`", is_for_liveness=True)
+    if holders := _lost_image_holders(layout, system.parameters, record):
+        sentence = f"{join_names(holders)} stayed down, and no other node stores the weights of one of their experts"
+        yield BrokenAssumption("lost-weights", f"{sentence}; raise `images`", is_for_liveness=True)
+    if node := _falsely_suspected(layout, system.parameters, record):
+        sentence = f"after the faults, the network lost so many heartbeats in a row that {node} could seem dead"
+        yield BrokenAssumption("heartbeats", f"{sentence}; raise `dead_after`", is_for_liveness=True)
+
+
+def _lost_image_holders(layout: Layout, settings: Settings, record: RunRecord) -> tuple[str, ...]:
+    """Return the nodes that store some expert's weights on disk, if all of them stay down."""
+    stored_weights = StoredWeights(layout.nodes, settings, releases={})
+    for layer, expert in product(range(settings.layers), range(settings.experts)):
+        holders = stored_weights.nodes_storing(layer, expert)
+        if set(holders) <= set(record.down):
+            return holders
+    return ()
+
+
+def _falsely_suspected(layout: Layout, settings: Settings, record: RunRecord) -> str | None:
+    """Return an expert node whose heartbeats to a controller were lost for `dead_after` in the settle phase."""
+    beats = max(1, settings.dead_after // settings.beat)
+    for node, controller in product(layout.nodes, layout.controllers):
+        lost_ns = [t_ns for t_ns in record.drops.get((node, controller), ()) if t_ns >= record.settle_ns]
+        if any(last - first < settings.dead_after for first, last in zip(lost_ns, lost_ns[beats - 1 :], strict=False)):
+            return node
+    return None
 
 
 MODEL = Model(

@@ -132,6 +132,7 @@ def recipe(
     verbs: Mapping[str, int] | None = None,
     make_target: str = "servers",
     needs_only_majority: Callable[[Mapping[str, object]], bool] = lambda _: False,
+    example_note: str = "",
 ) -> Model:
     """Create the model of a server.
 
@@ -187,4 +188,5 @@ def recipe(
         default_role="store",
         server_software=name,
         needs_only_majority=needs_only_majority,
+        example_note=example_note,
     )

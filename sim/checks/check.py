@@ -52,11 +52,19 @@ class RunRecord:
     """How far the scenario lets a server's clock be off by the end of the run, even without faults."""
     effect_rules: Mapping[str, EffectRules] = field(default_factory=dict, hash=False)
     """By system, what the scenario declares about the effects of its `requests`."""
+    drops: Mapping[tuple[str, str], Sequence[int]] = field(default_factory=dict)
+    """By (source, target), when each message was sent that the link lost. Partitions and crashes do not count."""
+    duplicates: Mapping[tuple[str, str], Sequence[int]] = field(default_factory=dict)
+    """By (source, target), when each message was sent that the link duplicated."""
 
     @cached_property
     def disturbances(self) -> Disturbances:
         """The run's faults, with methods that tell a check whether the faults can explain an anomaly."""
         return Disturbances.of(self.faults, self.end_ns)
+
+    def count_drops(self, source: str, target: str, since_ns: int, until_ns: int) -> int:
+        """Return how many of the messages that were sent in this closed interval the link lost."""
+        return sum(since_ns <= sent_ns <= until_ns for sent_ns in self.drops.get((source, target), ()))
 
     def may_have_emitted(self, kinds: tuple[type[Event], ...]) -> bool:
         """Return False if the run is known to have emitted none of these event types or their subclasses."""
