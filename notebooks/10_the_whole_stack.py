@@ -179,7 +179,7 @@ assert [verdict.check for verdict in incident.failed] == ["exactly-once-end-to-e
 assert (operations["outcome"] != "fail").all()
 assert fixed.ok
 assert rolling.ok
-assert why.layer_summary.startswith("every layer kept its own guarantees")
+assert why.layer_summary.startswith("no layer broke a guarantee of its own")
 assert why.attribution is not None
 needed = [str(fault["id"]) for fault in why.attribution.needed]
 assert "replies" in needed
@@ -189,7 +189,7 @@ assert abs(sum(share.values()) - 1) < 1e-9
 assert generations > 3
 
 Markdown(
-    f"**Answer.** Every layer kept its own guarantees and no client saw an error, yet a document was announced twice. "
+    f"**Answer.** No layer broke its own guarantees and no client saw an error, yet a document was announced twice. "
     f"The trace led from the client's request to two keys of one call in AgentFlow; of five faults in four layers "
     f"only these were needed: {', '.join(needed)}. When each layer failed in turn, the "
     f"slowest document took {slowest.took / 1e9:.1f} s. Of all the time that documents took, {share['agentflow']:.0%} "
