@@ -420,7 +420,7 @@ def test_every_start_costs_time_and_a_crash_loses_the_work_under_way(calls):
 def test_a_note_names_the_traffic_that_stays_free(project):
     project.write(raw=RAW)
     web = system(main="raw:serve", arguments=["+PONG"]) | {"cost": {"request": "1s"}}
-    result = project.run(version=3, systems={"web": web, "app": system(main="raw:call", arguments=["PING"])})
+    result = project.run(version=3, systems={"web": web, "app": system(main="raw:call", arguments=["PING\r\n"])})
     assert "`cost` did not touch the non-HTTP traffic to web" in result.notes
 
 
