@@ -49,20 +49,20 @@ tokens_ax, latency_ax = figures.panels(1, 2)
 spent, slowest = {}, {}
 for (name, run), marker in zip(runs.items(), "ox"):
     requests, operations = frames.requests(run), frames.operations(run)
-    spent[name], slowest[name] = requests.tokens.sum(), operations.latency_ms.max() / 1000
+    spent[name], slowest[name] = round(requests.tokens.sum(), -2), operations.latency_ms.max() / 1000
     tokens_ax.step(requests.at_ns / 1e9, requests.tokens.cumsum(), where="post", label=name)
     latency_ax.plot(operations.call_ns / 1e9, operations.latency_ms / 1000, marker, label=name)
 for ax, label in ((tokens_ax, "tokens so far"), (latency_ax, "latency of a ticket (s)")):
     for fault in runs["waits"].fired:
         ax.axvspan(fault.inject_ns / 1e9, fault.heal_ns / 1e9, color="0.9", zorder=0)
     ax.set(xlabel="virtual time (s)", ylabel=label, ylim=(0, None))
-tokens_ax.legend()
+tokens_ax.legend();
 # %%
 assert runs["waits"].verdict == "pass"
 assert [verdict.check for verdict in runs["retries at once"].failed] == ["token-budget"]
 
 Markdown(
-    f"**Answer.** The agent that waits spends {spent['waits']:,} tokens, and its slowest ticket takes "
-    f"{slowest['waits']:.1f} s. The agent that retries at once spends {spent['retries at once']:,}, and its slowest "
-    f"takes {slowest['retries at once']:.1f} s. Only the check `token-budget` tells them apart."
+    f"**Answer.** The agent that waits spends about {spent['waits']:,} tokens, and its slowest ticket takes "
+    f"{slowest['waits']:.1f} s. The agent that retries at once spends about {spent['retries at once']:,}, and its "
+    f"slowest takes {slowest['retries at once']:.1f} s. Only the check `token-budget` tells them apart."
 )

@@ -60,7 +60,7 @@ draw_map(above, emitted(run), [f"k{i}" for i in range(6)], run.virtual_ns, setti
 below.plot(*zip(*latencies(run), strict=True), "o", markersize=3, label="with resharding")
 below.plot(*zip(*latencies(still), strict=True), "x", markersize=3, label="without")
 below.set(xlabel="time (s)", ylabel="latency (ms)", xlim=above.get_xlim(), ylim=0)
-below.legend(fontsize=8, loc="upper left", bbox_to_anchor=(1.01, 1.0), borderaxespad=0)
+below.legend(fontsize=8, loc="upper left", bbox_to_anchor=(1.01, 1.0), borderaxespad=0);
 # %% [markdown]
 # ## Commit wait
 #
@@ -76,7 +76,7 @@ waits = {
 ax.plot(list(waits), list(waits.values()), "o", label="median put")
 ax.plot([0, 50], [0, 100], "--", label="twice the uncertainty")
 ax.set(xlabel="uncertainty (ms)", ylabel="latency (ms)")
-ax.legend(fontsize=8)
+ax.legend(fontsize=8);
 # %%
 changes = change_times(emitted(run))
 slope = (waits[50] - waits[0]) / 50

@@ -113,3 +113,8 @@ def test_the_code_of_the_page_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     exec(code, names)
     assert getattr(names["run"], "ok", False)
     plt.close("all")
+
+
+def test_no_output_shows_a_memory_address() -> None:
+    """It would differ in every run. A `;` behind the last line of a cell hides its value."""
+    assert [text.stem for text in TEXTS if " at 0x" in text.with_suffix(".ipynb").read_text("utf-8")] == []
