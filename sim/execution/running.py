@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING, SupportsIndex
 
 from sim.checks.assumptions import BrokenAssumption
 from sim.checks.check import RunRecord
-from sim.checks.effects import guesses_about
 from sim.checks.history import History
 from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import NO_CLIENTS, Verdict
@@ -36,7 +35,7 @@ from sim.execution.storms import StormWatch
 from sim.model import describe_user_error
 from sim.scenario.choices import format_choices, with_seed_choices
 from sim.scenario.deployment import driver_name, recorded_workload
-from sim.scenario.effects import counts_effects
+from sim.scenario.effects import effect_notes
 from sim.scenario.fault_injector import FaultInjector, Fired
 from sim.scenario.folders import folders_near
 from sim.scenario.loader import LoadedScenario, load
@@ -423,10 +422,7 @@ class Running:
         assumptions = self._assumption_notes(judged)
         exposure = self._exposure()
         inconclusive, is_untested = self._why_inconclusive(limit_message, history, verdicts, exposure)
-        warnings = [*self._refusals.notes(), *world.notes.items(), *((note, note) for note in self._loaded.notes)]
-        if counts_effects(self.scenario):
-            warnings += {note: note for note in guesses_about(world.received, world.setting.programs.effects)}.items()
-        warnings += assumptions
+        warnings = [*self._warnings(), *assumptions]
         unhelpful = [*self._never_acted_notes(), *(note for bound in self._checks for note in bound.check.run_notes)]
         unhelpful += (*self._idle_option_notes(), *usage_notes(scenario, self._deployments, history))
         verdict = worst_status((*verdicts, *(Verdict("run", "unknown", reason) for reason in inconclusive)))
@@ -482,6 +478,11 @@ class Running:
                 *((re.sub(r"\d+", "N", note), note) for note in unhelpful if not note.startswith("nemesis")),
             ),
         )
+
+    def _warnings(self) -> list[tuple[str, str]]:
+        """Return (kind, note) for what the programs, the world and the scenario have to tell the user."""
+        notes = (*self._loaded.notes, *effect_notes(self.scenario, self.world.received))
+        return [*self._refusals.notes(), *self.world.notes.items(), *((note, note) for note in notes)]
 
     def _exposure(self) -> FaultExposure | None:
         if self._work_watch is None or not self._has_begun:

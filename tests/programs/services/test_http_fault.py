@@ -427,3 +427,13 @@ def test_a_note_names_the_traffic_that_stays_free(project):
 def test_a_model_cannot_have_a_cost(project):
     with pytest.raises(ScenarioErrors, match="applies only to real programs"):
         project.load(systems={"kv": {"model": "raft", "cost": {"request": "1s"}}})
+
+
+@pytest.mark.parametrize("checks", [[], ["effects-once"]])
+def test_notes_name_the_guesses_and_the_declarations_without_influence(calls, checks):
+    web = {"role": "external", "effects": {"writes": ["/pay", "/pya"]}}
+    notes = "\n".join(sim.run(calls("asgi", ["0.1 POST /pay", "0.2 POST /token"], web=web, checks=checks)).notes)
+    assert "no request to web matches '/pya'" in notes
+    assert "'/pay'" not in notes
+    assert ("POST /token may be repeated" in notes) == bool(checks)
+    assert ("no check uses the `effects` of web" in notes) == (not checks)
