@@ -33,6 +33,10 @@ def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
         yield "runs", f"{name}: {tally.tried:,} of {tally.planned:,}{remarks}"
     yield from (("not tried", text) for text in result.untried)
     yield from (("note", note) for note in result.notes)
+    yield from (("warning", text) for text in result.warnings)
+    for number, finding in enumerate(result.findings, 1):
+        for kind in (kind for kind in finding.further_kinds if not kind.reason):
+            yield "also", f"finding {number} leaves other damage at other steps; to accept it: {kind.as_entry()}"
     yield from (("undecided", text) for text in result.undecided[0 if result.new_findings else 1 :])
 
 
@@ -42,6 +46,7 @@ def headline(result: StepResult) -> str:
     tried += f", in {format_count(result.runs, 'run')}"
     if known := len(result.findings) - len(result.new_findings):
         tried = f"{format_count(known, 'known finding')}; {tried}"
+    tried += f"; {format_count(len(result.warnings), 'warning')}" if result.warnings else ""
     if result.new_findings:
         return format_count(len(result.new_findings), "finding") + (f"; {tried}" if places else "")
     if result.verdict == "unknown":

@@ -117,4 +117,5 @@ def _as_json(result: StepResult, files: list[str]) -> output.CrashScenario:
         untried=result.untried,
         undecided=result.undecided,
         notes=result.notes,
+        warnings=result.warnings,
     )

@@ -511,6 +511,7 @@ class CrashScenario(TypedDict):
     untried: list[str]
     undecided: list[str]
     notes: list[str]
+    warnings: list[str]
 
 
 class Validate(TypedDict):

@@ -8,10 +8,13 @@ from typing import NamedTuple
 from sim.checks.verdict import Verdict
 from sim.execution.result import Run
 from sim.output.error_text import with_placeholders
+from sim.scenario.deployment import REQUEST_CHECKS
 from sim.scenario.schema import KnownFailure, Scenario
 
 EXPECTED_FAILURE = "pytest.xfail"
 """JUnit XML has no expected failures. pytest writes them as skipped tests of this type, and CI servers know that."""
+BROAD_ENTRY = "broad known entry: "
+"""It begins the subject of a warning about an entry that covers more than one failure."""
 
 
 class NamedFailure(NamedTuple):
@@ -73,9 +76,23 @@ def with_known(run: Run, scenario: Scenario) -> Run:
         named = _named(verdict, run)
         names = [named._replace(check=name) for name in (named.check, *verdict.aliases)]
         reasons = (entry.reason for entry in entries if any(name.is_listed_by(entry) for name in names))
-        return replace(verdict, known=next(reasons, "")) if verdict.status == "fail" else verdict
+        if verdict.status != "fail":
+            return verdict
+        if (reason := next(reasons, "")) or verdict.check not in REQUEST_CHECKS:
+            return replace(verdict, known=reason)
+        # Release 0.4.0 printed entries that name only the request and the kind of damage.
+        broad = named._replace(failure=verdict.variant)
+        if reason := next((entry.reason for entry in entries if broad.is_listed_by(entry)), ""):
+            warnings[f"{BROAD_ENTRY}{named.failure}"] = (
+                f"warning: the known failure {_quoted(broad.failure)} also covers any other damage of its request; "
+                f"this entry covers only the present damage: {named._replace(reason=reason).as_entry()}"
+            )
+        return replace(verdict, known=reason)
 
+    warnings: dict[str, str] = {}
     run = replace(run, checks=tuple(marked(one) for verdict in run.checks for one in _with_further(verdict)))
+    added = [warning for warning in warnings.items() if warning not in run.warnings]
+    run = replace(run, notes=(*run.notes, *(text for _, text in added)), warnings=(*run.warnings, *added))
     if run.new_failures:
         return replace(run, as_expected=False, is_untested=False)
     if _has_other_doubts(run, stops_early=stops_early):

@@ -13,7 +13,7 @@ from sim.checks.timeline import FaultSpan
 from sim.checks.verdict import Verdict
 from sim.execution.result import Run, with_checks
 from sim.model import System
-from sim.scenario.deployment import driver_name
+from sim.scenario.deployment import driver_name, recorded_workload
 from sim.scenario.planned import PlannedFault
 from sim.scenario.roles import jobs_under_test
 from sim.scenario.schema import Scenario
@@ -167,8 +167,9 @@ class ProgramPhases:
         scripts = {system.name: system.scripts for system in self._judged}
         entry = self._scenario.recovery
         return Recovery(
-            self._world, scripts, faults, limit_ns, backs_off=entry.back_off, with_majority=entry.with_majority
-        )
+            self._world, scripts, faults, limit_ns, backs_off=entry.back_off, with_majority=entry.with_majority,
+            judges_operations=recorded_workload(self._scenario) is None,  # recorded requests have their own checks
+        )  # fmt: skip
 
     def recover(
         self,
@@ -288,6 +289,8 @@ class ProgramPhases:
 
     def why_untested(self, history: History, verdicts: Sequence[Verdict]) -> Iterator[str]:
         """Yield the reasons why these verdicts would be too easy a pass."""
+        if recorded_workload(self._scenario) is not None:  # its checks say what has judged each write
+            return
         for system in () if any(verdict.undecided for verdict in verdicts) else self._judged:
             yield from _without_writes(history.of_clients(frozenset(system.factories)))
 

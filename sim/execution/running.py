@@ -195,6 +195,10 @@ class Running:
         """After `run_trunk`, become the run of another scenario and seed, which has been the same so far."""
         world, scenario = self.world, self._choose(loaded, seed)
         world.setting = replace(world.setting, reseeds=tuple((entry.at, entry.seed) for entry in scenario.reseed))
+        if recorded_workload(scenario) is not None:
+            from sim.execution.baselines import give_options  # most scenarios have no need of it
+
+            give_options(world, scenario)
         if (trunk_ns := self._injector.trunk_ns) is not None:
             self._plan = draw_plan(scenario, seed, len(without_spared(self._roster, scenario).servers))
             self._injector.branch(self._plan, self._settle_start_ns)
@@ -519,6 +523,8 @@ class Running:
                 # A system without clients, such as the database behind a service, is judged through the others.
                 is_idle = len(history) and _lacks_only_clients(verdict, records[check.nodes])
                 reported = replace(verdict, idle=True, variant=NO_CLIENTS) if is_idle else verdict
+                if verdict.is_of("answers") and verdict.undecided and self._programs and self._programs.known_to_work:
+                    reported = replace(verdict, idle=True)  # a fault has hit the first of the recorded requests
                 judged.append((check.nodes, self._refusals.doubt(reported)))
         return judged
 

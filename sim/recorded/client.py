@@ -4,7 +4,7 @@ Its process only carries out jobs: it sends one request, or reads one store. A `
 """
 
 from collections.abc import Callable, Iterator
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Final
 
 from sim.checks.check import Check, RunRecord, sees
 from sim.checks.verdict import Verdict, nothing_judged
@@ -13,6 +13,9 @@ from sim.world.message import Emitted, Event
 from sim.world.own_names import ENGINE_PACKAGE
 
 _PROGRAM = f"{ENGINE_PACKAGE}.programs.python.child.clients.recorded:main"
+
+UNJUDGED: Final = "unjudged"
+"""The variant of an unknown verdict on a write that fails or shows nothing even without faults."""
 
 Job = tuple[Any, ...]
 """The name of a function in the client's process, and its arguments. Its result is (error, value)."""
@@ -28,6 +31,7 @@ class RequestsJudged(Event):
     because: tuple[str, ...] = ()
     record: int = 0
     """For a failure, the number of the trace record at which its request ended."""
+    identity: str = ""
 
 
 class Advised(Event):
@@ -114,8 +118,10 @@ class RequestCheck(Check):
         if event.status == "fail":
             return Verdict(
                 self.name, "fail", event.detail, at_ns=self._judged.t_ns, because=event.because + self._advice,
-                evidence=(event.record,), variant=event.variant,
+                evidence=(event.record,), variant=event.variant, identity=event.identity,
             )  # fmt: skip
         if event.status == "idle":
             return nothing_judged(self.name, event.detail)
-        return Verdict(self.name, "pass" if event.status == "pass" else "unknown", event.detail, because=event.because)
+        if event.status == "pass":
+            return Verdict(self.name, "pass", event.detail)
+        return Verdict(self.name, "unknown", event.detail, because=event.because, variant=event.variant)

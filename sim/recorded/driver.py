@@ -10,12 +10,16 @@ from typing import Any, Final, TypeVar
 
 from sim.recorded.client import Job, RecordedClient
 from sim.world.node import Node
-from sim.world.units import MS
+from sim.world.units import MS, SECOND
 from sim.world.world import World
 
 POLL_NS: Final = 100 * MS
 TIMED_OUT: Final = "no answer"
 """The error of a job that has not ended in time."""
+
+WARNING: Final = "recorded requests: warning: "
+OF_FAULT: Final = "recorded requests: after the fault: "
+"""These two begin the subjects of the notes that a search collects from its runs."""
 
 T = TypeVar("T")
 Procedure = Generator[int | Job, Any, T]
@@ -25,10 +29,37 @@ class CannotReplay(Exception):
     """The message says what the user can do about it."""
 
 
-def note(world: World, subject: str, text: str) -> None:
+def note(world: World, subject: str, text: str, *, is_of_fault: bool = False) -> None:
     """Add a note to the run's summary. It replaces an earlier note on the same subject."""
     if text:
-        world.notes[f"recorded requests: {subject}"] = text
+        world.notes[(OF_FAULT if is_of_fault else "recorded requests: ") + subject] = text
+
+
+def warn(world: World, text: str) -> None:
+    """Report behaviour that may be intended, and so fails no check."""
+    world.notes[WARNING + text] = f"warning: {text}"
+
+
+class Patience:
+    """The pauses between attempts, which double up to a limit of time. The second attempt comes at once."""
+
+    def __init__(self, world: World, limit_ns: int) -> None:
+        self._world = world
+        self._deadline_ns = world.now + limit_ns
+        self._pauses = 0
+
+    @property
+    def is_over(self) -> bool:
+        return self._pauses > 0 and self._world.now >= self._deadline_ns
+
+    @property
+    def has_waited(self) -> bool:
+        return self._pauses > 1
+
+    def pause_ns(self) -> int:
+        self._pauses += 1
+        pause_ns = 0 if self._pauses == 1 else SECOND << (self._pauses - 1)
+        return max(1, min(pause_ns, self._deadline_ns - self._world.now))
 
 
 class Driver:

@@ -20,7 +20,7 @@ from sim.world.units import format_count
 _GENERATED = re.compile(r".*\d.*|[a-f]{1,2}")
 """A name with a number in it, or a folder that is named by the start of a hash."""
 _EXTENSION = re.compile(r"(?<=.)\.[A-Za-z][A-Za-z0-9]*$")
-_LINES_MAX = 6
+_LINES_MAX = 3
 
 Groups = dict[str, list[File]]
 
@@ -87,18 +87,33 @@ class FileBaseline:
         first, *later = self._states[: sent + 1]
         return [group for group in self._views if any(state.get(group) != first.get(group) for state in later)]
 
-    def missing(self, contents: Contents, done: int, sent: int) -> list[str]:
-        """Describe the files that `done` requests leave without faults, but that `contents` lacks after `sent`."""
+    def changed_at(self, number: int) -> list[str]:
+        """Return the compared groups that one request changes."""
+        before, after = self._states[number - 1 : number + 1]
+        return [group for group in self._views if before.get(group) != after.get(group)]
+
+    def missing(self, contents: Contents, done: int, sent: int, *, by_outline: bool = False) -> dict[str, list[str]]:
+        """By group, describe the files that `done` requests leave without faults, but that `contents` lacks.
+
+        With `by_outline`, a file may have other ids and counters, unless its content is that of an earlier state.
+        """
         found = self._grouped(contents)
-        lines = []
+        lines = {}
         for group in self.changed_by(sent):
-            expected = self._counted(self._states[done], group)
-            actual = self._counted(found, group)
-            instead = ", ".join(list(actual - expected)[:2])
-            ending = f"; found instead: {instead}" if instead else ""
-            lines += [f"missing: {group} ({content}){ending}" for content in (expected - actual).elements()]
-        if len(lines) > _LINES_MAX:
-            return [*lines[:_LINES_MAX], f"and {len(lines) - _LINES_MAX:,} more"]
+            view, wanted = self._views[group], self._states[done].get(group, [])
+            expected, actual = self._counted(self._states[done], group), self._counted(found, group)
+            lacking, others = expected - actual, actual - expected
+            if by_outline and lacking:
+                stale = {view(file) for state in self._states[:done] for file in state.get(group, ())}
+                outlines = {view(file): file.outline for file in (*wanted, *found.get(group, ()))}
+                spare = Counter(outlines[content] for content in others.elements() if content not in stale)
+                for content in list(lacking.elements()):
+                    if outlines[content] and spare[outlines[content]] > 0:
+                        spare[outlines[content]] -= 1
+                        lacking[content] -= 1
+            ending = f"; found instead: {', '.join(list(others)[:2])}" if others else ""
+            if described := [f"missing: {group} ({content}){ending}" for content in lacking.elements()]:
+                lines[group] = described[:_LINES_MAX]
         return lines
 
     def surplus(self, contents: Contents, done: int, sent: int) -> list[str]:

@@ -1,40 +1,42 @@
-"""Judges what recorded requests have left after a fault.
+"""Judges a service by what its clients and partners see after a fault.
 
 The replay pauses after the request that meets the first fault, so that no later request can hide the damage. When the
-system has recovered and been quiet for a while, the stores must hold what they hold without faults, before or after
-that request. A difference gets time to be repaired. Then the replay goes on, to see whether the service works.
+system has recovered, the client goes on as a careful client would:
+
+1. It looks at the state, which must be that after the request, or that before it if there was no acknowledgement.
+2. It sends the request again, if the request is idempotent, has a key, or has left nothing that can be seen.
+3. It finishes the recording, and looks at the state again.
+
+Each of these gets `within` to come right. `comparison.py` decides which differences count.
 """
 
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
 from sim.model import System
 from sim.programs.supervised import Supervised
-from sim.recorded.client import Advised, RecordedClient, RequestsJudged
-from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Procedure, note
-from sim.recorded.files import Recording, Reply, Request, read_recording
-from sim.recorded.footprints import Baseline, Difference
-from sim.recorded.logins import ignore_entry_of, is_ignored, plan_of
-from sim.recorded.replay import Answer, Replay, replay_of, workload_of
-from sim.recorded.shapes import is_success, shape_of
+from sim.recorded.baseline import Baseline
+from sim.recorded.client import UNJUDGED, Advised, RecordedClient
+from sim.recorded.comparison import Comparison, Interruption
+from sim.recorded.coverage import doubts_about, excerpt_of, judges_of, notes_on, some_of
+from sim.recorded.damage import Assessment, DamageReport
+from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Patience, Procedure, note, warn
+from sim.recorded.files import Recording, Request, read_recording
+from sim.recorded.logins import is_ignored, plan_of
+from sim.recorded.plan import has_key, is_idempotent
+from sim.recorded.replay import Replay, replay_of, workload_of
+from sim.recorded.state import Answer, State
+from sim.recorded.verdicts import ALL_OR_NOTHING, ENDS, HEALTHY, NO_DOUBLE_EFFECT, Verdicts
 from sim.scenario.deployment import REQUEST_CHECKS
 from sim.scenario.schema import Scenario
-from sim.stores.contents import Contents
-from sim.stores.table import SERVERS_BY_NAME
 from sim.world.node import Node
-from sim.world.units import SECOND, format_count, format_ns
+from sim.world.units import format_count, format_ns
 from sim.world.world import World
 
-_PROBES_MAX = 3
-_NAMES_MAX = 8
-_ALL_OR_NOTHING, _NO_DOUBLE_EFFECT, _ENDS, _HEALTHY = REQUEST_CHECKS
-_WORDS = {
-    "half-done": (_ALL_OR_NOTHING, "is left half done"),
-    "lost": (_ALL_OR_NOTHING, "is acknowledged, but lost"),
-    "doubled": (_NO_DOUBLE_EFFECT, "takes effect twice"),
-}
-"""For each variant of a difference, its check and its words."""
+_TRY_AGAIN = 503
+"""With this status, a service says that its failure is temporary."""
 
 
 def put_replay(system: System[Any], scenario: Scenario) -> None:
@@ -55,226 +57,413 @@ def _files_of(recording: Recording) -> list[str]:
     return [recording.path, *recording.included]
 
 
+class _Finished(Exception):
+    """A check has failed, or the client cannot go on. The verdicts so far stand."""
+
+
 class Judge(Replay):
     """Emits a `RequestsJudged` for each of the `REQUEST_CHECKS`."""
 
+    _baseline: Baseline
+    _interruption: Interruption
+
     def __init__(self, world: World, scenario: Scenario, folders: Sequence[str]) -> None:
         super().__init__(world, scenario, folders)
-        self.baseline: Baseline | None = None
-        """It must be set before the epilogue begins."""
-        self._verdicts: dict[str, RequestsJudged] = {}
+        self.baseline: Baseline | str = ""
+        """It must be set before the epilogue begins. A text says why there is none."""
+        self._verdicts = Verdicts(self._timeout_ns, lambda: self._ended_at)
+        self._answers: list[Answer] = []  # up to the first fault
+        self._sent_ns: list[int] = []
+        self._story: list[str] = []  # what the client has done since
+        self._lost_reply = 0  # the write whose reply is presumed
+        self._can_send = True
+        self._last_write = 0  # the latest that was sent after the recovery
 
     def _procedure(self) -> Procedure[None]:
-        world = self._world
-        answers: list[Answer] = []
         try:
             yield from self._await_service()
-            for request in self.requests:
-                if answers and (world.has_seen_fault or answers[-1].reply is None):
-                    break
-                answers.append((yield from self._send(request)))
-                self._judge_answer(request, answers[-1], is_all_well=not world.has_seen_fault)
-                self._note_refusal(request, answers[-1].reply)
-                yield self.options.every
+            yield from self._send_until_fault()
             while not self._driver.is_in_epilogue:
                 yield POLL_NS
-            assert self.baseline is not None
-            if self.baseline.problem:
-                raise CannotReplay(self.baseline.problem)
+            if isinstance(self.baseline, str):
+                raise CannotReplay(self.baseline)
+            self._begin(self.baseline)
             yield self.options.quiet
-            probes = yield from self._judge_stores(self.baseline, answers)
-            yield from self._probe(probes)
+            with suppress(_Finished):
+                yield from self._judge()
         except CannotReplay as problem:
             for check in REQUEST_CHECKS:
-                if check not in self._verdicts or self._verdicts[check].status != "fail":
-                    self._verdicts[check] = RequestsJudged(check, "unknown", str(problem))
-        for check in REQUEST_CHECKS:
-            idle = RequestsJudged(check, "idle", "no request could be sent while all systems were ready")
-            world.record_event(self._node, self._verdicts.get(check, idle))
+                self._verdicts.add(check, "unknown", str(problem))
+        for verdict in self._verdicts:
+            self._world.record_event(self._node, verdict)
 
-    def _conclude(self, check: str, status: str, detail: str, variant: str = "", because: Sequence[str] = ()) -> None:
-        """The first failure of a check stands."""
-        if check not in self._verdicts or self._verdicts[check].status != "fail":
-            lines = tuple(line.encode(errors="replace").decode() for line in (detail, *because))
-            self._verdicts[check] = RequestsJudged(check, status, lines[0], variant, lines[1:], self._ended_at)
+    # Up to the first fault.
 
-    def _judge_answer(self, request: Request, answer: Answer, *, is_all_well: bool) -> None:
-        name = request.name
-        reply = answer.reply
-        if answer.error == TIMED_OUT:
-            waited = f"it had none {format_ns(self._timeout_ns)} after the faults had ended; `timeout` waits longer"
-            self._conclude(_ENDS, "fail", f"{name} gets neither an answer nor an error", name, [waited])
-        else:
-            self._conclude(_ENDS, "pass", "every request got an answer or an error")
-        if not is_all_well or answer.error == TIMED_OUT:
-            return
-        if reply is None:
-            detail = f"{name} gets no reply although all systems are ready"
-            self._conclude(_HEALTHY, "fail", detail, f"{name}: no reply", [answer.error])
-            return
-        if reply.status >= 500:
-            detail = f"{name} gets status {reply.status} although all systems are ready"
-            self._conclude(_HEALTHY, "fail", detail, f"{name}: {reply.status}", _excerpt(reply))
-            return
-        self._conclude(_HEALTHY, "pass", "no request got a 5xx while all systems were ready")
+    def _send_until_fault(self) -> Procedure[None]:
+        world, answers = self._world, self._answers
+        for number, request in enumerate(self.requests, 1):
+            if answers and (world.has_seen_fault or answers[-1].reply is None):
+                break
+            self._sent_ns.append(world.now)
+            answers.append(answer := (yield from self._send(number)))
+            self._verdicts.add_answer(request.name, answer)
+            if not (world.has_seen_fault or answer.error == TIMED_OUT):
+                self._judge_fault_free_answer(request, answer)
+            for _ in range(self.options.repeat - 1 if world.has_seen_fault else 0):
+                if not self._driver.is_in_epilogue:
+                    yield POLL_NS
+                    self._verdicts.add_answer(request.name, (yield from self._send(number)))
+            yield self.options.every
 
-    def _note_refusal(self, request: Request, reply: Reply | None) -> None:
+    def _judge_fault_free_answer(self, request: Request, answer: Answer) -> None:
         was_refused = request.recorded is not None and request.recorded.status >= 400
-        if reply is not None and 400 <= reply.status < 500 and not (was_refused or self._world.has_seen_fault):
-            text = f"{request.place}: without faults, {request.name} gets status {reply.status}"
-            note(self._world, f"status of {request.place}", ": ".join((text, *_excerpt(reply))))
+        if answer.reply is None or answer.reply.status >= 500:
+            self._verdicts.add_server_error(request.name, answer)
+            return
+        self._verdicts.add_healthy()
+        if answer.reply.status >= 400 and not was_refused:
+            text = f"{request.place}: without faults, {request.name} gets status {answer.reply.status}"
+            note(self._world, f"status of {request.place}", ": ".join((text, *excerpt_of(answer.reply))))
 
-    def _judge_stores(self, baseline: Baseline, answers: Sequence[Answer]) -> Procedure[list[Request]]:
-        """Return the requests with which the replay can go on."""
-        sent = len(answers)
-        reply = answers[-1].reply
-        usual_shapes = [seen.shapes[sent - 1] for seen in baseline.observations]
-        is_acknowledged = reply is not None and is_success(shape_of(reply), usual_shapes)
-        self._note_baseline(baseline)
-        contents, difference = yield from self._await_repair(baseline, sent, is_acknowledged=is_acknowledged)
-        self._judge_effects(baseline, sent)
-        if difference is not None:
-            self._report_difference(difference, self.requests[sent - 1], answers[-1])
-            return []
-        self._report_no_difference(baseline, sent)
-        self._note_surplus_files(baseline, contents, sent, is_acknowledged=is_acknowledged)
-        last_read = [request for request in self.requests[:sent] if request.is_safe][-1:]
-        if is_acknowledged:
-            return self.requests[sent:] or last_read
-        return self.requests[sent - 1 :] if baseline.is_before(contents.tables, sent) else last_read
+    def _begin(self, baseline: Baseline) -> None:
+        self._baseline = baseline
+        sent, answer = len(self._answers), self._answers[-1]
+        write = baseline.plan.write_at(sent)
+        is_acknowledged = write < sent or baseline.is_acknowledged(write, answer)
+        since_ns = self._sent_ns[write - 1] if write else 0
+        self._interruption = Interruption(sent, write, since_ns, is_acknowledged, self._session.values)
+        self._lost_reply = 0 if is_acknowledged else write
+        self._session.expect(baseline.constant_values())
+        self._story.append(f"{self.requests[sent - 1].name} got {answer}")
+        doubts = doubts_about(baseline, self.options)
+        for subject, text in notes_on(baseline, self.options, list(self._scenario.systems)):
+            note(self._world, subject, text)
+        for number, doubt in doubts.items():
+            if number == write or not self._world.has_seen_fault or len(doubts) == len(baseline.plan.writes):
+                self._verdicts.add(ALL_OR_NOTHING, "unknown", doubt, UNJUDGED)
+        if write < sent and 200 <= answer.status < 300 and not baseline.has_usual_data(sent, answer):
+            name = self.requests[sent - 1].name
+            warn(self._world, f"{name} gets status {answer.status} with other data than without faults")
 
-    def _await_repair(
-        self, baseline: Baseline, sent: int, *, is_acknowledged: bool
-    ) -> Procedure[tuple[Contents, Difference | None]]:
-        """Read the stores until they are as without faults, or `within` has passed."""
-        world = self._world
-        deadline_ns = world.now + self.options.within
-        pause_ns = 2 * SECOND
-        while True:
-            try:
-                contents = yield from self._stores.read(baseline.plan)
-            except CannotReplay:
-                if world.now >= deadline_ns:
-                    raise
-            else:
-                difference = baseline.compare(contents.tables, sent, is_acknowledged=is_acknowledged)
-                difference = difference or baseline.compare_files(contents, sent, is_acknowledged=is_acknowledged)
-                if difference is None or world.now >= deadline_ns:
-                    return contents, difference
-            yield max(1, min(pause_ns, deadline_ns - world.now))
-            pause_ns *= 2
+    # After the recovery.
 
-    def _report_difference(self, difference: Difference, last: Request, answer: Answer) -> None:
-        outcome = answer.error if answer.reply is None else f"status {answer.reply.status}"
-        waited = format_ns(self.options.quiet + self.options.within)
-        because = (
-            f"{last.name} got {outcome}; {waited} after the recovery, the stores hold:",
-            *difference.lines,
-            f"if a difference is harmless, list its {difference.ignored_by} under `requests.ignore`",
-        )
-        name = self.requests[difference.request - 1].name
-        check, words = _WORDS[difference.variant]
-        self._conclude(check, "fail", f"{name} {words}", f"{name}: {difference.variant}", because)
-        self._verdicts.setdefault(_ALL_OR_NOTHING, RequestsJudged(_ALL_OR_NOTHING, "idle", f"{name} {words}"))
-
-    def _report_no_difference(self, baseline: Baseline, sent: int) -> None:
-        unreadable = [why for system, why in baseline.plan.unreadable.items() if not is_ignored(system, self.options)]
-        if unreadable:
-            self._conclude(_ALL_OR_NOTHING, "unknown", unreadable[0])
-            self._conclude(_NO_DOUBLE_EFFECT, "unknown", unreadable[0])
-        elif compared := baseline.changed_by(sent):
-            self._conclude(_ALL_OR_NOTHING, "pass", f"{format_count(len(compared), 'table')} as without faults")
-        elif baseline.changed_by(len(self.requests)):
-            self._conclude(_ALL_OR_NOTHING, "idle", "the requests so far change no table")
-        elif all(request.is_safe for request in self.requests) or "*" in self.options.ignore:
-            self._conclude(_ALL_OR_NOTHING, "idle", "the requests only read, or all tables are ignored")
-        elif baseline.files.changed_by(sent):
-            self._conclude(_ALL_OR_NOTHING, "pass", "no file or object is missing or damaged")
-        elif baseline.files.changed_by(len(self.requests)):
-            self._conclude(_ALL_OR_NOTHING, "idle", "the requests so far change no file")
+    def _judge(self) -> Procedure[None]:
+        if self._verdicts.has_failed(ENDS):
+            return
+        if late := [node.name for node in self._world.nodes.values() if not self._is_ready(node)]:
+            self._can_send = False
+            text = f"no request was sent after the faults, because {some_of(late)} was not ready"
+            self._verdicts.add(HEALTHY, "idle", text)
+            note(self._world, "not ready", text)
+        if self.options.repeat > 1 and self._world.has_seen_fault:
+            yield from self._judge_only_health()
+            return
+        interruption = self._interruption
+        first = yield from self._await_state(interruption.sent, may_be_absent=not interruption.is_acknowledged)
+        if interruption.is_acknowledged or not self._may_retry(first):
+            self._accept(first, interruption.sent)
         else:
-            advice = 'if the service keeps no data, write `requests.ignore: "*"`'
-            self._conclude(_ALL_OR_NOTHING, "unknown", f"the requests change no table that can be compared; {advice}")
-
-    def _judge_effects(self, baseline: Baseline, sent: int) -> None:
-        name = self.requests[sent - 1].name
-        effects = self._effects.counts()
-        if doubled := dict(baseline.doubled_effects(effects, sent)):
-            lines = list(doubled.values())
-            self._conclude(_NO_DOUBLE_EFFECT, "fail", f"{name} takes effect twice", f"{name}: external", lines)
-            self._world.record_event(self._node, Advised(_NO_DOUBLE_EFFECT, tuple(map(self._effects.advice, doubled))))
-        elif unanswered := dict(baseline.doubled_effects(self._effects.possible_counts(), sent)):
-            detail = (
-                f"{next(iter(unanswered))} arrived again without an idempotency key, and an attempt that was never "
-                "answered may have taken effect too; send a key"
-            )
-            self._conclude(_NO_DOUBLE_EFFECT, "unknown", detail)
-        elif effects or baseline.changed_by(sent):
-            self._conclude(_NO_DOUBLE_EFFECT, "pass", "no effect occurred more often than without faults")
-        else:
-            self._conclude(_NO_DOUBLE_EFFECT, "idle", "the requests have no effect that can be counted")
-
-    def _note_surplus_files(self, baseline: Baseline, contents: Contents, sent: int, *, is_acknowledged: bool) -> None:
-        numbers = baseline.possibly_done(contents.tables, sent, is_acknowledged=is_acknowledged)
-        complete = [done for done in numbers if not baseline.files.missing(contents, done, sent)]
-        if groups := min((baseline.files.surplus(contents, done, sent) for done in complete), key=len):
-            note(self._world, "surplus", f"left behind, which fails no check: {_some_of(groups)}")
-
-    def _note_stores(self, baseline: Baseline) -> None:
-        for system, accesses in baseline.plan.accesses.items():
-            if not accesses and not is_ignored(system, self.options):
-                text = (
-                    f"{system} is not compared, except for databases that were found on its disk; "
-                    f"if it serves one of {', '.join(SERVERS_BY_NAME)}, give its URL under `requests.stores`"
-                )
-                note(self._world, f"store {system}", text)
-        if groups := baseline.files.changed_by(len(self.requests)):
-            note(self._world, "files", f"files and objects compared: {_some_of(groups)}")
-        if groups := baseline.files.left_out:
-            text = f"files not compared, because they are internal or vary without faults: {_some_of(groups)}"
-            note(self._world, "other files", text)
-
-    def _note_baseline(self, baseline: Baseline) -> None:
-        note(self._world, "compared", f"compared: {', '.join(baseline.changed_by(len(self.requests))) or 'no table'}")
-        self._note_stores(baseline)
-        systems = set(map(ignore_entry_of, self._scenario.systems))
-        # A pattern with a space names a request.
-        if unmatched := [pattern for pattern in baseline.unmatched if " " not in pattern and pattern not in systems]:
-            note(self._world, "ignore", f"`requests.ignore` matches no table or column with {', '.join(unmatched)}")
-        if left_out := baseline.columns_left_out():
-            note(self._world, "columns", f"columns whose values are not compared: {', '.join(left_out)}")
-        if baseline.varying:
-            note(
-                self._world, "varying", f"not compared, because they vary without faults: {', '.join(baseline.varying)}"
-            )
+            yield from self._retry(first)
+        if self._can_send and not (first.match and first.match.reported_as_failed):
+            yield from self._finish_recording(first)
 
     def _is_ready(self, node: Node) -> bool:
+        """A program that has ended by design, such as a migration, needs no restart."""
         if node.is_client or node.machine is None:
             return True
         if not isinstance(actor := node.actor, Supervised):
             return False
-        return self._roles.get(node.system) == "job" if actor.has_ended else actor.ready_ns is not None
+        if not actor.has_ended:
+            return actor.ready_ns is not None
+        has_finished = actor.machine.health.has_succeeded and node.system != self.system
+        return has_finished or self._roles.get(node.system) == "job"
 
-    def _probe(self, requests: Sequence[Request]) -> Procedure[None]:
-        """A request may need the values of the one before, so stop at the first that does not succeed."""
-        if not all(map(self._is_ready, self._world.nodes.values())):
-            return
-        for request in requests[:_PROBES_MAX]:
-            try:
-                answer = yield from self._send(request)
-            except CannotReplay:
+    def _is_repeatable(self, number: int) -> bool:
+        return is_idempotent(self.requests[number - 1]) or self._awaits_retry(number)
+
+    def _awaits_retry(self, number: int) -> bool:
+        """A key is the client's promise to retry until it has an answer. A client also cannot go on without a login."""
+        return has_key(self.requests[number - 1]) or number in self._baseline.logins(number)
+
+    def _may_retry(self, first: Assessment) -> bool:
+        """A partial state that clients can see is a failure, even if a retry would repair it, unless there is a key."""
+        write, sides = self._interruption.write, (first.after, first.before or first.after)
+        if not self._can_send or (first.match and first.match.reported_as_failed):
+            return False
+        if self._awaits_retry(write):
+            return True
+        if is_idempotent(self.requests[write - 1]):
+            return any(side.do_reads_agree and (side.is_seen or side.do_stores_agree) for side in sides)
+        return sides[1].does_view_agree and first.match is not first.after
+
+    def _retry(self, first: Assessment) -> Procedure[None]:
+        write = self._interruption.write
+        if not first.has_damage:
+            self._accept(first, write)
+        if first.match is first.before and not self._is_repeatable(write) and self._has_unseen_stores():
+            yield max(0, self._baseline.plan.wait_ns - self.options.quiet)  # a queue may still hold the first attempt
+            first = yield from self._await_state(write, may_be_absent=True)
+            if not self._may_retry(first):
+                self._accept(first, write)
                 return
-            self._judge_answer(request, answer, is_all_well=True)
-            if answer.reply is None or answer.reply.status >= 400:
+        yield from self._complete(write, first)
+        yield self.options.quiet if write == self._baseline.plan.writes[-1] else self.options.every
+        second = yield from self._await_state(write, is_first=False)
+        if first.has_damage and second.has_damage:
+            self._fail(first, write, later=[f"{self._story[-1]}, and did not repair that"])
+        self._accept(second, write)
+        if first.has_damage:
+            places = DamageReport(self._baseline, first, self._interruption, write).damages()[0].places
+            warn(self._world, f"{self.requests[write - 1].name} is half done in {some_of(places)} until it is retried")
+
+    def _has_unseen_stores(self) -> bool:
+        stores = self._baseline.plan.stores
+        has_varying_tables = any(part.kind == "table" for part in self._baseline.variation.varying)
+        return has_varying_tables or len(stores.systems_to_read()) < len(stores.accesses)
+
+    def _finish_recording(self, first: Assessment) -> Procedure[None]:
+        plan, sent, write = self._baseline.plan, self._interruption.sent, self._interruption.write
+        if self._lost_reply and (self._baseline.sets_cookies(write) or not judges_of(self._baseline, write)):
+            return  # the later requests may need what the client has missed
+        last_write = max(plan.writes, default=0)
+        for number in range(sent + (sent == write), last_write + 1):
+            if not self._session.has(plan.needs[number]):
                 return
             yield self.options.every
+            yield from self._complete(number, first) if number in plan.writes else self._send_checked(number)
+        if last_write > sent:
+            yield self.options.quiet
+            self._accept((yield from self._await_state(last_write, is_first=False)), last_write)
+        elif not self._last_write and last_write and self._world.has_seen_fault:
+            yield from self._probe(last_write)
 
+    def _complete(self, number: int, first: Assessment) -> Procedure[None]:
+        """Send a write until it succeeds. A refusal such as 404 or 409 is a success if the write has taken effect."""
+        name, baseline = self.requests[number - 1].name, self._baseline
+        patience = Patience(self._world, self.options.within)
+        self._last_write = number
+        answer = refusal = yield from self._send_checked(number)
+        while not baseline.is_accepted(number, answer):
+            self._lost_reply = number
+            now = yield from self._assess(number, may_be_absent=True)
+            if now.match is now.after and not answer.is_server_error:
+                break
+            if patience.is_over:
+                self._fail_to_complete(number, answer, first, now)
+            yield patience.pause_ns()
+            if self._is_repeatable(number) or (now.before is not None and now.before.does_view_agree):
+                answer = yield from self._send_checked(number)
+        else:
+            self._lost_reply = 0
+            self._judge_recovery(name, refusal, patience)
+        subject = "the retry" if number == self._interruption.write else f"then {name}"
+        self._story[1 + (number > self._interruption.write and len(self._story) > 1) :] = [f"{subject} got {answer}"]
 
-def _some_of(names: Sequence[str]) -> str:
-    shown = ", ".join(names[:_NAMES_MAX])
-    return shown if len(names) <= _NAMES_MAX else f"{shown} and {len(names) - _NAMES_MAX:,} more"
+    def _fail_to_complete(self, number: int, answer: Answer, first: Assessment, now: Assessment) -> None:
+        write, name = self._interruption.write, self.requests[number - 1].name
+        what = "the retry" if number == write else name
+        still = f"{what} still got {answer} after {format_ns(self.options.within)}"
+        if first.has_damage and number == write:
+            self._fail(first, write, later=[still])
+        if answer.is_server_error:
+            self._verdicts.add_server_error(name, answer, still)
+        elif excuse := self._excuse_for_refusal(number, answer, now):
+            note(self._world, "refusal", f"{still}, which fails no check, because {excuse}", is_of_fault=True)
+        else:
+            left = [str(gap.part) for gap in (first.match.leftovers if first.match else ())]
+            left += first.match.surplus_files if first.match else ()
+            lines = [f"{self._story[0]}; {still}", *([f"left behind: {some_of(left)}"] if left else [])]
+            self._verdicts.add_refusal(self.requests[(write or number) - 1].name, name, answer, lines)
+        raise _Finished
 
+    def _excuse_for_refusal(self, number: int, answer: Answer, now: Assessment) -> str:
+        before = now.before or now.after
+        if number == self._interruption.write:
+            is_final = before.agrees and before.has_failure_record and has_key(self.requests[number - 1])
+            return "the service has recorded the failure of the request with this key" if is_final else ""
+        if self._baseline.plan.is_hurried:
+            return "the recording fails with long pauses even without faults"
+        if answer.status in (404, 409, 412) and (before.matcher.moved_ids or before.matcher.has_raised_revision):
+            return "the recording may spell out an id or a revision that the retry has changed"
+        return ""
 
-def _excerpt(reply: Reply) -> list[str]:
-    text = " ".join(reply.body.encode(errors="replace").decode().split())[:200]
-    return [text] if text else []
+    def _probe(self, write: int) -> Procedure[None]:
+        """No write has been sent since the recovery. See whether one still works, without judging what it leaves."""
+        usual = self._baseline.brisk.repeated_status
+        if usual and not self._lost_reply and 0 < usual < 400:
+            answer = yield from self._send_until(write, accepted=(usual,))
+            if answer.status >= 400 and not answer.is_server_error and self._is_repeatable(write):
+                name = self.requests[write - 1].name
+                still = f"the same request still got {answer} after {format_ns(self.options.within)}"
+                self._verdicts.add_refusal(name, name, answer, [f"{self._story[0]}; {still}"])
+
+    def _judge_only_health(self) -> Procedure[None]:
+        for check in (ALL_OR_NOTHING, NO_DOUBLE_EFFECT):
+            self._verdicts.add(check, "idle", "a request was repeated without regard to its effects")
+        for number in range(self._interruption.sent, len(self.requests) + 1) if self._can_send else ():
+            if self._session.has(self._baseline.plan.needs[number]):
+                yield from self._send_until(number)
+
+    def _send_until(self, number: int, accepted: Sequence[int] = range(1, 500)) -> Procedure[Answer]:
+        """Send a request until it gets one of these statuses, or `within` has passed. A lasting 5xx fails."""
+        name, patience = self.requests[number - 1].name, Patience(self._world, self.options.within)
+        answer = first = yield from self._send_checked(number)
+        while answer.status not in accepted and answer.status >= 400 * bool(answer.status) and not patience.is_over:
+            yield patience.pause_ns()
+            answer = yield from self._send_checked(number)
+        if answer.is_server_error:
+            self._verdicts.add_server_error(name, answer, f"it still did after {format_ns(self.options.within)}")
+            raise _Finished
+        self._judge_recovery(name, first, patience)
+        return answer
+
+    def _judge_recovery(self, name: str, first: Answer, patience: Patience) -> None:
+        """A request has succeeded at last. If no time was needed, then no lock or circuit breaker has expired."""
+        if first.is_server_error and first.status != _TRY_AGAIN and not patience.has_waited:
+            self._verdicts.add_server_error(name, first, "it succeeds if it is sent again at once")
+        elif first.is_server_error:
+            note(
+                self._world,
+                f"recovery of {name}",
+                f"after the recovery, {name} got {first} before it succeeded",
+                is_of_fault=True,
+            )
+        self._verdicts.add_healthy()
+
+    def _send_checked(self, number: int) -> Procedure[Answer]:
+        answer = yield from self._send(number)
+        is_denied = answer.is_denied and not self._baseline.is_acknowledged(number, answer)
+        if is_denied and (yield from self._log_in_again(number - 1)):
+            answer = yield from self._send(number)
+        self._require_end(self.requests[number - 1].name, answer)
+        return answer
+
+    def _require_end(self, name: str, answer: Answer) -> None:
+        self._verdicts.add_answer(name, answer)
+        if answer.error == TIMED_OUT:
+            raise _Finished
+
+    def _log_in_again(self, sent: int) -> Procedure[bool]:
+        """A session may live in memory, or expire. Return whether the first `sent` requests have a login."""
+        plan = self._baseline.plan
+        logins = self._baseline.logins(sent)[-1:]
+        forms = {source.number for login in logins for source in plan.needs[login] if source.number not in plan.writes}
+        for number in (*sorted(forms), *logins):
+            if self._session.has(plan.needs[number]):
+                yield from self._send(number)
+                note(self._world, "login", "the client had to log in again after the faults", is_of_fault=True)
+        return bool(logins)
+
+    # Looking at the state.
+
+    def _await_state(self, done: int, *, may_be_absent: bool = False, is_first: bool = True) -> Procedure[Assessment]:
+        """Look until the state is as without faults. The first time, background work may also remove leftovers."""
+        patience = Patience(self._world, self.options.within)
+        failed: dict[str, Answer] = {}
+        while True:
+            try:
+                found = yield from self._assess(done, may_be_absent=may_be_absent)
+            except CannotReplay:
+                if patience.is_over:
+                    raise
+            else:
+                for name in [name for name in failed if name not in found.failed_reads]:
+                    self._judge_recovery(name.partition(" (")[0], failed.pop(name), patience)
+                failed = {name: found.state.answers[name] for name in found.failed_reads} | failed
+                if patience.is_over or (found.match and not (is_first and found.match.leftovers)):
+                    return found
+            yield patience.pause_ns()
+
+    def _assess(self, done: int, *, may_be_absent: bool) -> Procedure[Assessment]:
+        baseline, session, lost = self._baseline, self._session, self._lost_reply
+        state = yield from self._observe(done)
+        if lost:
+            earlier = [values for number, values in session.values.items() if number < lost]
+            presumed = baseline.presumed_values(lost, state, earlier)
+            if presumed != session.values.get(lost):
+                session.set_values(lost, presumed)
+                if baseline.plan.paths_used_of(lost) or baseline.id_columns(lost):
+                    state = yield from self._observe(done)
+        before = Comparison(baseline, state, self._interruption, done - 1) if may_be_absent else None
+        return Assessment(state, Comparison(baseline, state, self._interruption, done), before)
+
+    def _observe(self, done: int) -> Procedure[State]:
+        """The reads come first, because a service may finish its recovery only when it is asked."""
+        baseline, plan = self._baseline, self._baseline.plan
+        answers = (yield from self._look(plan)) if self._can_send else {}
+        usual = baseline.states[done].answers
+
+        def denied() -> list[str]:
+            return [name for name in usual if name in answers and answers[name].is_denied and not usual[name].is_denied]
+
+        if self._lost_reply and baseline.sets_cookies(self._lost_reply):
+            answers = {name: answer for name, answer in answers.items() if name not in denied()}
+        elif denied() and (yield from self._log_in_again(done - bool(self._lost_reply))):
+            answers = yield from self._look(plan)
+        for name, answer in answers.items():
+            self._require_end(name.partition(" (")[0], answer)
+        contents = yield from self._stores.read(plan.stores)
+        return State(contents, answers, self._effects.so_far(plan.stores.systems_to_read()))
+
+    # Verdicts on a state.
+
+    def _accept(self, found: Assessment, sent: int) -> None:
+        """Raise _Finished if the state is not that of a fault-free run."""
+        if found.has_damage:
+            self._fail(found, sent)
+        if (match := found.match) is None:
+            name = found.failed_reads[0]
+            still = f"it still did after {format_ns(self.options.within)}"
+            self._verdicts.add_server_error(name.partition(" (")[0], found.state.answers[name], still)
+        self._pass(match or found.after, found.state)
+        if match is None:
+            raise _Finished
+
+    def _fail(self, found: Assessment, sent: int, later: Sequence[str] = ()) -> None:
+        baseline = self._baseline
+        told = self._story[: 1 if later else None]
+        story = f"{'; '.join(told)}; {format_ns(self.options.quiet + self.options.within)} later"
+        write = self._interruption.write
+        blamed = sent if sent == self._interruption.sent else write or sent
+        for damage in DamageReport(baseline, found, self._interruption, blamed).damages():
+            names = (
+                self.requests[number - 1].name for number in (damage.request, baseline.plan.write_at(damage.request))
+            )
+            name = next(names)
+            self._verdicts.add_damage(damage, name, next(names) if write else name, story, later)
+            if damage.kind == "external":
+                advice = tuple(line for effect in damage.places for line in self._effects.advice(effect))
+                self._world.record_event(self._node, Advised(NO_DOUBLE_EFFECT, advice))
+        raise _Finished
+
+    def _pass(self, match: Comparison, state: State) -> None:
+        baseline, verdicts = self._baseline, self._verdicts
+        last = max(match.done, self._interruption.sent)
+        for system, why in baseline.plan.stores.unreadable.items():
+            if not is_ignored(system, self.options):
+                verdicts.add(ALL_OR_NOTHING, "unknown", why)
+                verdicts.add(NO_DOUBLE_EFFECT, "unknown", why)
+        counts = {
+            "read": len(state.answers),
+            "table": sum(part.kind == "table" for part in baseline.changed_by(last)),
+            "file": len(baseline.files.changed_by(last)),
+            "external effect": sum(part.kind == "effect" for part in baseline.changed_by(last)),
+        }
+        if compared := [format_count(count, noun) for noun, count in counts.items() if count]:
+            verdicts.add(ALL_OR_NOTHING, "pass", f"{', '.join(compared)} as without faults")
+        verdicts.add(ALL_OR_NOTHING, "idle", "the requests so far change nothing that can be compared")
+        for name in match.unconfirmed:
+            why = "an attempt that was never answered may have taken effect too; send a key"
+            verdicts.add(NO_DOUBLE_EFFECT, "unknown", f"{name} arrived again without an idempotency key, and {why}")
+        if any(judges_of(baseline, write) for write in baseline.plan.writes if write <= last):
+            verdicts.add(NO_DOUBLE_EFFECT, "pass", "no effect occurred more often than without faults")
+        verdicts.add(NO_DOUBLE_EFFECT, "idle", "the requests have no effect that can be counted")
+        if state.answers and not match.failed_reads:
+            verdicts.add_healthy()
+        for name in match.reported_as_failed:
+            warn(self._world, f"{name} has taken effect although its request has failed; a key would allow a retry")
+        if left := [*(str(gap.part) for gap in match.leftovers), *match.surplus_files]:
+            note(self._world, "surplus", f"left behind, which fails no check: {some_of(left)}", is_of_fault=True)
+        if accepted := list(match.matcher.accepted):
+            text = f"other values than without faults are taken for bookkeeping of retries in: {some_of(accepted)}"
+            note(self._world, "bookkeeping", text, is_of_fault=True)

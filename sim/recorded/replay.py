@@ -2,15 +2,18 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
-from typing import Final, NamedTuple
-from urllib.parse import quote, urlsplit
+from dataclasses import replace
+from typing import Final
+from urllib.parse import quote, urljoin, urlsplit
 
 from sim.programs.machine.addresses import hostname
 from sim.programs.machine.machine import Machine
-from sim.recorded.driver import POLL_NS, CannotReplay, Driver, Procedure, note
+from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Driver, Procedure, note
 from sim.recorded.effects import ExternalEffects
 from sim.recorded.files import LOCAL_HOSTS, Reply, Request, read_recording
+from sim.recorded.plan import ReplayPlan
 from sim.recorded.session import MissingValue, Session
+from sim.recorded.state import Answer
 from sim.recorded.stores import StoreReader
 from sim.scenario.deployment import client_names, server_names
 from sim.scenario.roles import roles_of
@@ -21,17 +24,17 @@ from sim.world.world import World
 FIRST_REQUEST_NS: Final = 500 * MS
 _EPILOGUE = "recorded requests"
 _TIMEOUT_NS = 60 * SECOND
-
-
-class Answer(NamedTuple):
-    """`error` says why there is no reply."""
-
-    reply: Reply | None
-    error: str = ""
+_REDIRECTS_MAX = 20
+_LATE_WORK_NS_MAX = 100 * SECOND
 
 
 def workload_of(scenario: Scenario) -> tuple[WorkloadEntry, RequestsEntry]:
     return next((entry, entry.requests) for entry in scenario.workload if entry.requests is not None)
+
+
+def background_ns(options: RequestsEntry) -> int:
+    """Return how long background work is followed without faults. A worker may poll each minute, and work for one."""
+    return options.quiet + min(options.within, _LATE_WORK_NS_MAX)
 
 
 def replay_of(world: World) -> "Replay | None":
@@ -55,7 +58,7 @@ class Replay(ABC):
         self.system = entry.system or next(iter(scenario.systems))
         self._node = world.nodes[client_names(scenario)[0]]
         self._timeout_ns = entry.timeout if "timeout" in entry.model_fields_set else _TIMEOUT_NS
-        self._session = Session()
+        self._session = Session(self.requests)
         self._stores = StoreReader(world, scenario)
         self._driver = Driver(world, self._node, self._procedure(), self._timeout_ns)
         self._ports: list[int] = []  # those of the workload's system
@@ -86,13 +89,15 @@ class Replay(ABC):
         machine = self._world.nodes[server_names(self._scenario)[system][0]].machine
         return machine.open_ports() if isinstance(machine, Machine) else []
 
+    def _system_named(self, host: str | None) -> str | None:
+        named = (name for name, entry in self._scenario.systems.items() if host in (name.lower(), *entry.aliases))
+        return None if host in LOCAL_HOSTS else next(named, None)
+
     def _address_of(self, request: Request) -> tuple[str, int]:
         """A recorded port is often one that Compose publishes, and not the one on which the service listens."""
         parts = urlsplit(request.url)
-        systems = self._scenario.systems
         port = parts.port or 80
-        named = (name for name, entry in systems.items() if parts.hostname in (name.lower(), *entry.aliases))
-        if system := next(named, None) if parts.hostname not in LOCAL_HOSTS else None:
+        if system := self._system_named(parts.hostname):
             return system.lower(), port
         host = hostname(self.system)
         ports = self._ports
@@ -108,31 +113,80 @@ class Replay(ABC):
             yield POLL_NS
         self._ports = self._listening(self.system)
 
-    def _send(self, recorded: Request) -> Procedure[Answer]:
+    def _look(self, plan: ReplayPlan) -> Procedure[dict[str, Answer]]:
+        """Send each read for which the client has the ids, even one that comes later in the recording."""
+        session = self._session.fork()
+        answers = {}
+        for read in plan.reads:
+            first, *copies = read.numbers
+            session.set_values(first, {})
+            if session.has(plan.needs[first]):
+                answers[read.name] = yield from self._send(first, session)
+                if answers[read.name].error == TIMED_OUT:
+                    break
+            for number in copies:
+                session.set_values(number, session.values[first])
+        return answers
+
+    def _send(self, number: int, session: Session | None = None) -> Procedure[Answer]:
+        """Send a recorded request, and follow redirects as the recorded client would."""
+        session = session or self._session
         try:
-            request = self._session.prepared(recorded)
+            request: Request | None = session.prepared(number)
         except MissingValue as error:
             raise CannotReplay(str(error)) from None
+        log = self._world.operations
+        row = log.open(self._node.name, self.requests[number - 1].name, None, None)
+        replies: list[Reply] = []
+        own_reply = None
+        while request is not None:
+            reply, error, _ = yield from self._exchange(request)
+            if reply is None:
+                log.close(row, "unknown")
+                session.learn(number, *replies)
+                return Answer(None, error, own_reply if request.is_safe else None)
+            replies.append(reply)
+            own_reply = own_reply if request.is_safe else reply
+            session.keep_cookies(reply)
+            following = self._redirected(request, reply) if len(replies) <= _REDIRECTS_MAX else None
+            request = following and session.with_cookies(following)
+        status = replies[-1].status
+        log.close(row, "ok" if status < 400 else "fail" if status < 500 else "unknown", status)
+        session.learn(number, *replies)
+        return Answer(replies[-1], own_reply=own_reply)
+
+    def _redirected(self, request: Request, reply: Reply) -> Request | None:
+        """Follow RFC 9110, section 15.4. A redirect that leaves the simulation or asks for TLS is the final reply."""
+        location = reply.header("location")
+        if request.redirects == "ignore" or reply.status not in (301, 302, 303, 307, 308) or not location:
+            return None
+        try:
+            old, new = urlsplit(request.url), urlsplit(url := urljoin(request.url, location))
+            is_same_host = new.hostname == old.hostname or new.hostname in LOCAL_HOSTS
+            _ = new.port
+        except ValueError:
+            return None
+        if new.scheme not in (old.scheme, "http") or not (is_same_host or self._system_named(new.hostname)):
+            return None
+        dropped = [] if is_same_host else ["authorization", "host"]
+        if reply.status == 303 or (reply.status in (301, 302) and request.method == "POST"):
+            keeps_method = request.redirects == "follow-with-method" or request.is_safe
+            request = replace(request, method=request.method if keeps_method else "GET", body="")
+            dropped.append("content-type")
+        return replace(
+            request, url=url, headers=tuple(pair for pair in request.headers if pair[0].lower() not in dropped)
+        )
+
+    def _exchange(self, request: Request) -> Procedure[Answer]:
         parts = urlsplit(request.url)
         target = quote((parts.path or "/") + (parts.query and f"?{parts.query}"), safe="%/?&=:@+,;$!*'()[]~")
         has_host = any(key.lower() == "host" for key, _ in request.headers)
         headers = (*([("Host", parts.netloc)] if parts.netloc and not has_host else []), *request.headers)
-        job = (
-            "send",
-            *self._address_of(request),
-            request.method,
-            target,
-            headers,
-            request.body.encode(errors="surrogateescape"),
-        )
-        log = self._world.operations
-        row = log.open(self._node.name, recorded.name, None, None)
-        failure, result = yield job
+        body = request.body.encode(errors="surrogateescape")
+        stream_s = self._timeout_ns / 2 / SECOND
+        failure, result = yield ("send", *self._address_of(request), request.method, target, headers, body, stream_s)
         self._ended_at = self._world.trace.cause or self._world.trace.record_count
         if failure:
-            log.close(row, "unknown")
             return Answer(None, failure)
-        reply = Reply(result[0], result[1], result[2].decode(errors="surrogateescape"))
-        log.close(row, "ok" if reply.status < 400 else "fail" if reply.status < 500 else "unknown", reply.status)
-        self._session.learn(recorded, reply)
-        return Answer(reply)
+        status, reply_headers, content, is_open = result
+        return Answer(Reply(status, reply_headers, content.decode(errors="surrogateescape"), is_open))

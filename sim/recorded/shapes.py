@@ -7,9 +7,10 @@ import re
 from collections.abc import Iterator, Sequence
 from urllib.parse import urlsplit
 
+from sim.recorded.documents import events_of
 from sim.recorded.files import Reply
 from sim.recorded.session import json_of
-from sim.wire.names import path_pattern
+from sim.wire.names import path_pattern, without_ids
 
 Shape = frozenset[str]
 
@@ -21,8 +22,10 @@ _DEPTH_MAX = 3
 
 def shape_of(reply: Reply) -> Shape:
     """Return the features of a reply that can tell success from failure."""
-    location = next((value for key, value in reply.headers if key.lower() == "location"), "")
+    location = reply.header("location")
     features = [f"status {reply.status}", f"location {path_pattern(urlsplit(location).path)}"]
+    if events := events_of(reply):  # a stream that ends with its connection has no other sign of being complete
+        features += [f"last event {without_ids(events[-1])}", "open" if reply.is_open else f"{len(events)} events"]
     if (document := json_of(reply)) is not None:
         return frozenset((*features, *_features_of(document, "", _DEPTH_MAX)))
     words = {word.lower() for word in _ERROR.findall(f"{location} {reply.body}")}
@@ -31,8 +34,11 @@ def shape_of(reply: Reply) -> Shape:
 
 def is_success(shape: Shape, usual: Sequence[Shape]) -> bool:
     """Whether a reply has every feature that the `usual` ones share, and no new sign of an error."""
-    new = shape.difference(*usual)
-    return shape >= usual[0].intersection(*usual) and not any(feature.startswith(_SIGN_OF_ERROR) for feature in new)
+    return shape >= usual[0].intersection(*usual) and not shows_error(shape, usual)
+
+
+def shows_error(shape: Shape, usual: Sequence[Shape]) -> bool:
+    return any(feature.startswith(_SIGN_OF_ERROR) for feature in shape.difference(*usual))
 
 
 def _features_of(value: object, path: str, depth: int) -> Iterator[str]:

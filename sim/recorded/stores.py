@@ -51,7 +51,7 @@ class StoreReader:
                 found = reader.read(node, plan.facts)
             except Unreadable as error:
                 raise CannotReplay(str(error)) from None
-            contents.tables |= {f"{node.name}.{name}": rows for name, rows in found.tables.items()}
+            contents.add(node.name, found)
             for place, files in found.files.items():  # any replica may get a request, so their files count together
                 contents.files.setdefault(f"{node.system}.{place}", []).extend(files)
 
@@ -61,8 +61,8 @@ def _read_server(system: str, accesses: Sequence[Access], contents: Contents) ->
     for server, login in accesses:
         error, result = yield ("read", server.name, tuple(login))
         if not error:
-            tables, files = result
-            contents.tables |= {f"{system}.{name}": rows for name, rows in tables.items()}
+            tables, files, keys = result
+            contents.add(system, Contents(tables, keys=keys))
             contents.files |= {f"{system}.{place}": list(map(File._make, files[place])) for place in files}
             return
         errors.append(error)

@@ -33,7 +33,8 @@ def effect_rules(scenario: Scenario) -> dict[str, EffectRules]:
     for name, system in scenario.systems.items():
         own = EffectRules()
         if (entry := system.effects) is not None:
-            own = EffectRules(entry.reads, entry.writes, () if entry.key is None else (("*", entry.key),))
+            keys = () if entry.key is None else (("*", entry.key),)
+            own = EffectRules(entry.reads, entry.writes, keys, entry.undoes)
         for check in _listed(scenario):
             own = cast("EffectsOnce", check.check_class(**check.options)).amended(name, own)
         rules[name] = own

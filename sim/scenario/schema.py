@@ -94,6 +94,8 @@ class EffectsEntry(Section):
     """The requests that may be repeated without a key, as globs such as ``POST /rates`` or ``/shop.Prices/*``."""
     writes: RequestGlobs = ()
     """The requests that have an effect each time, even if their method or their name suggests otherwise."""
+    undoes: RequestGlobs = ()
+    """The requests that compensate an earlier effect, besides DELETE and those named like a refund."""
 
 
 class SystemEntry(Section):
@@ -340,18 +342,24 @@ class RequestsEntry(Section):
     """The delay between a reply and the next request, which lets background work finish."""
     ignore: Names = ()
     """Data to exclude from the comparison with the fault-free run. Each glob matches tables, ``TABLE.COLUMN``, Redis
-    keys, paths of files and objects, a store (``store:SYSTEM``), or requests to a stub (``SYSTEM.POST /path``).
+    keys, paths of files and objects, a store (``store:SYSTEM``), requests to a stub (``SYSTEM.POST /path``), a read
+    (``GET /stats``), or a field of its reply (``GET /stats.uptime``). A write that nothing judges is listed by its
+    name, such as ``POST /ping``.
     """
     stores: Names = ()
     """Connection URLs with credentials, such as ``postgresql://user:password@db/shop``. They are needed only if the
     systems' environment variables do not contain them.
     """
     quiet: Annotated[Duration, Field(ge=1)] = 30 * SECOND
-    """How long to wait after recovery before the stores are read. The effect of a job that is redelivered after this
-    time is not detected.
-    """
+    """How long to wait after recovery before the reads are sent and the stores are read."""
     within: Duration = 300 * SECOND
-    """The additional time that the application is given to repair a difference from the fault-free run."""
+    """The additional time in which the application may repair a difference from the fault-free run, or refuse a retry.
+    In the fault-free runs, background work gets `quiet` and up to 100 s of this time.
+    """
+    repeat: Annotated[int, Field(strict=True, ge=1, le=10_000)] = 1
+    """How many times to send the request that meets the first fault, in order to drain a pool. With more than 1, the
+    checks judge only whether the service works again.
+    """
 
     @pydantic.model_validator(mode="before")
     @classmethod

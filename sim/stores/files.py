@@ -4,9 +4,11 @@ Only a file that a program writes as a whole and then closes, such as an upload 
 bytes. All others are marked as internal.
 """
 
+import json
 import re
 import zlib
 from collections.abc import Set
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from sim.stores.contents import Contents, File
@@ -59,12 +61,21 @@ class FileReader(DiskReader):
                 or _folder_of(path) in databases
                 or path.startswith(internal_folders)
             )
-            files.append(File(path, inode.size, digest_of(inode.cached), is_internal))
+            files.append(File(path, inode.size, digest_of(inode.cached), is_internal, _outline_of(inode.cached)))
         return Contents(files={"files": files})
 
 
 def _folder_of(path: str) -> str:
     return path[: path.rfind("/") + 1]
+
+
+def _outline_of(content: bytearray) -> str:
+    if len(content) > TEXT_BYTES_MAX:
+        return ""
+    with suppress(ValueError, RecursionError):
+        json.loads(content)
+        return "JSON"
+    return f"{zlib.crc32(re.sub(rb'[0-9]+', b'0', content)):08x}"
 
 
 def digest_of(content: bytes | bytearray) -> str:

@@ -1,16 +1,14 @@
 """MongoDB: each collection is a table, each document a row, and each nested field a column such as `address.city`."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import closing
 from typing import Any, Final
 from urllib.parse import parse_qsl
 
-from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell
+from sim.stores.contents import ROWS_MAX, Contents, Tables, row_of
 from sim.stores.store import TIMEOUT_S, Login, Server, Settings
 
 _SERVER_DATABASES = ("admin", "config", "local")
-_ELEMENTS_MAX = 50
-"""A longer array, such as an embedding, is one cell."""
 
 
 def logins(address: Login, settings: Settings) -> Iterator[Login]:
@@ -43,7 +41,7 @@ def read(pymongo: Any, login: Login) -> Contents:
             for name in sorted(client[database].list_collection_names(filter={"type": {"$ne": "view"}})):
                 if not name.startswith("system."):
                     documents = client[database][name].find(limit=ROWS_MAX + 1)
-                    tables[f"{database}.{name}"] = [dict(cells_of(document)) for document in documents]
+                    tables[f"{database}.{name}"] = [row_of(document) for document in documents]
     return Contents(without_orphan_chunks(tables))
 
 
@@ -55,18 +53,6 @@ def without_orphan_chunks(tables: Tables) -> Tables:
             files = {row.get("_id") for row in tables.get(name.removesuffix("chunks") + "files", ())}
             kept[name] = [row for row in rows if row["files_id"] in files]
     return kept
-
-
-def cells_of(document: Mapping[Any, object], prefix: str = "") -> Iterator[tuple[str, str]]:
-    """Each nested value gets its own column, so that a time or an id does not hide the values beside it."""
-    for key, value in document.items():
-        column = f"{prefix}{key}"
-        if isinstance(value, dict) and value:
-            yield from cells_of(value, f"{column}.")
-        elif isinstance(value, list) and 0 < len(value) <= _ELEMENTS_MAX:
-            yield from cells_of(dict(enumerate(value)), f"{column}.")
-        else:
-            yield column, as_cell(value)
 
 
 SERVER: Final = Server(

@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from contextlib import closing
 from typing import Any, Final
 
-from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell
+from sim.stores.contents import ROWS_MAX, Contents, Tables, row_of
 from sim.stores.store import TIMEOUT_S, Login, Server, Settings
 
 _TABLES = """
 select table_schema, table_name from information_schema.tables where table_type = 'BASE TABLE'
 and table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema') order by 1, 2
 """
+_KEYS = "select table_schema, table_name, column_name from information_schema.columns where extra = 'auto_increment'"
 
 
 def logins(address: Login, settings: Settings) -> Iterator[Login]:
@@ -33,8 +34,10 @@ def read(pymysql: Any, login: Login) -> Contents:
             quoted = ".".join("`" + name.replace("`", "``") + "`" for name in names)
             cursor.execute(f"select * from {quoted} limit {ROWS_MAX + 1}")
             columns = [column[0] for column in cursor.description]
-            tables[".".join(names)] = [dict(zip(columns, map(as_cell, row), strict=True)) for row in cursor.fetchall()]
-    return Contents(tables)
+            tables[".".join(names)] = [row_of(dict(zip(columns, row, strict=True))) for row in cursor.fetchall()]
+        cursor.execute(_KEYS)
+        keys = [(f"{database}.{table}", column) for database, table, column in cursor.fetchall()]
+    return Contents(tables, keys=keys)
 
 
 SERVER: Final = Server(

@@ -5,7 +5,7 @@ from contextlib import closing
 from itertools import pairwise
 from typing import Any, Final
 
-from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell
+from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell, row_of
 from sim.stores.store import TIMEOUT_S, Login, Server, Settings
 from sim.wire.names import without_ids
 
@@ -35,9 +35,9 @@ def _rows_of(server: Any, key: bytes) -> list[dict[str, str]]:
     """Each member of a collection is a row. Members are often ids, which a retry may change."""
     kind = server.type(key).decode()
     if kind == "string":
-        return [{"value": as_cell(server.get(key))}]
+        return [row_of({"value": server.get(key)})]
     if kind == "hash":
-        return [{as_cell(name): as_cell(value) for name, value in server.hgetall(key).items()}]
+        return [row_of(server.hgetall(key))]
     readers: dict[str, Callable[[], Any]] = {
         "list": lambda: server.lrange(key, 0, ROWS_MAX),
         "set": lambda: sorted(server.smembers(key)),

@@ -9,14 +9,14 @@ the program's private memory, so the reader follows the file system calls instea
 
 import re
 import sqlite3
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Mapping, Set
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, NamedTuple
 
-from sim.stores.contents import ROWS_MAX, Contents, Tables, as_cell
+from sim.stores.contents import ROWS_MAX, Contents, row_of
 from sim.stores.store import DiskReader, Unreadable
 from sim.wire.names import without_ids
 
@@ -81,16 +81,16 @@ class SqliteReader(DiskReader):
 
     def read(self, node: "Node", facts: Set[str]) -> Contents:
         files = node.disk.volume.files
-        tables = Tables()
+        contents = Contents()
         for path in sorted(path for path, inode in files.items() if inode.cached.startswith(_HEADER)):
             parts = {end: files[path + end].cached for end in ("", "-wal", "-journal") if path + end in files}
             if "-wal" in parts and _fact_of(node.name, path) in facts:
                 parts["-wal"] = self._visible_wal(node, path)
             try:
-                tables |= {f"{path.rpartition('/')[2]}.{name}": rows for name, rows in _read_copy(parts).items()}
+                contents.add(path.rpartition("/")[2], _read_copy(parts))
             except sqlite3.Error as error:
                 raise Unreadable(f"an SQLite database of {node.name} cannot be read: {error}") from None
-        return Contents(tables)
+        return contents
 
     def _visible_wal(self, node: "Node", path: str) -> bytearray:
         volume = node.disk.volume
@@ -139,21 +139,26 @@ def _without_last_commit(wal: bytearray, end: int) -> bytearray:
     return wal[: max(start, 0)]
 
 
-def _read_copy(parts: Mapping[str, bytearray]) -> Tables:
+def _read_copy(parts: Mapping[str, bytearray]) -> Contents:
     with TemporaryDirectory() as folder:
         for suffix, content in parts.items():
             Path(folder, "db" + suffix).write_bytes(content)
         with closing(sqlite3.connect(Path(folder, "db"))) as database:
             database.text_factory = lambda data: data.decode(errors="replace")
-            return dict(_tables_of(database))
+            return _contents_of(database)
 
 
-def _tables_of(database: sqlite3.Connection) -> Iterator[tuple[str, list[dict[str, str]]]]:
+def _contents_of(database: sqlite3.Connection) -> Contents:
     """A virtual table may need an extension, and its shadow tables hold no rows that a user would know."""
     listed = database.execute("select name, sql from sqlite_master where type = 'table' order by name").fetchall()
     hidden = ("sqlite_", *(f"{name}_" for name, sql in listed if re.match(r"(?i)create\s+virtual", sql or "")))
+    contents = Contents()
     for name in (name for name, _ in listed if not f"{name}_".startswith(hidden)):
         quoted = name.replace('"', '""')
         cursor = database.execute(f'select * from "{quoted}" limit {ROWS_MAX + 1}')
         columns = [column[0] for column in cursor.description]
-        yield name, [dict(zip(columns, map(as_cell, row), strict=True)) for row in cursor]
+        contents.tables[name] = [row_of(dict(zip(columns, row, strict=True))) for row in cursor]
+        primary = database.execute("select name, lower(type) from pragma_table_info(?) where pk", [name]).fetchall()
+        if len(primary) == 1 and primary[0][1] == "integer":  # an alias of the rowid
+            contents.keys.append((name, primary[0][0]))
+    return contents

@@ -67,3 +67,4 @@ class EffectRules(NamedTuple):
     writes: tuple[str, ...] = ()
     keys: tuple[tuple[str, tuple[str, ...]], ...] = ()
     """Requests, each with the names of its idempotency keys. The first entry that matches applies."""
+    undoes: tuple[str, ...] = ()

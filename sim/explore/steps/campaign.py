@@ -19,18 +19,16 @@ from itertools import count
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from sim.execution.identity import current_code_version, own_modules_of
 from sim.execution.snapshots import BOOTED
 from sim.explore.case import SeededScenario
 from sim.explore.steps.causes import finding_of, unexplained
-from sim.explore.steps.fault_free import with_faults
-from sim.explore.steps.faults import FAULTS, RANKS, StepFault, StepFaults, label_of, second_restart
-from sim.explore.steps.journal import Journal
+from sim.explore.steps.fault_free import with_faults, with_repetitions
+from sim.explore.steps.faults import FAULTS, RANKS, REPETITIONS, StepFault, StepFaults, label_of, second_restart
+from sim.explore.steps.journal import Journal, version_of
 from sim.explore.steps.listing import BACKGROUND, START, Place, places_of, spread_out
 from sim.explore.steps.rehearsal import rehearse
 from sim.explore.steps.result import StepFinding, StepResult, StepTest, Tally
 from sim.explore.steps.trials import Call, Failure, Outcome, Trial, free_snapshots, run_trial
-from sim.explore.sweeps.results import inputs_hash
 from sim.explore.workers.pool import WorkerPool, open_pool
 from sim.explore.workers.worker import new_campaign
 from sim.scenario.deployment import (
@@ -86,12 +84,11 @@ def step_test(
     `folder` gets the outcome of each trial, for `StepTest.resumes`, and the requests of a test suite.
     """
     test = test or StepTest()
-    journal = None if folder is None else Journal(folder / "trials.jsonl", _version_of(loaded), resumes=test.resumes)
     pool = open_pool(executor)
-    campaign = _Campaign(loaded, test, pool, journal, on_progress, on_finding)
+    campaign = _Campaign(loaded, test, pool, on_progress, on_finding)
     try:
         with TemporaryDirectory() as scratch:
-            campaign.run(folder or Path(scratch))
+            campaign.run(folder or Path(scratch), keeps_journal=folder is not None)
     except KeyboardInterrupt:
         campaign.result.interrupted = True
     finally:
@@ -99,10 +96,6 @@ def step_test(
         free_snapshots()
     campaign.conclude()
     return campaign.result
-
-
-def _version_of(loaded: LoadedScenario) -> str:
-    return f"{inputs_hash(loaded)} {current_code_version(own_modules_of(loaded)).key}"
 
 
 class _Campaign:
@@ -116,11 +109,11 @@ class _Campaign:
         loaded: LoadedScenario,
         test: StepTest,
         pool: WorkerPool,
-        journal: Journal | None,
         on_progress: Callable[[str], None],
         on_finding: Callable[[int, StepFinding], None],
     ) -> None:
-        self._loaded, self._test, self._pool, self._journal = loaded.from_here(), test, pool, journal
+        self._loaded, self._test, self._pool = loaded.from_here(), test, pool
+        self._journal: Journal | None = None
         self._on_progress, self._on_finding = on_progress, on_finding
         scenario = loaded.scenario
         self.result = StepResult(name=scenario.name, seed=scenario.seed if test.seed is None else test.seed)
@@ -131,8 +124,9 @@ class _Campaign:
         self._first_call_ns = 0
         self._undecided: Counter[str] = Counter()
         self._examples: dict[str, str] = {}  # for each reason in `_undecided`
+        self._remarks: dict[str, str] = {}  # each with the first fault that has caused it
 
-    def run(self, folder: Path) -> None:
+    def run(self, folder: Path, *, keeps_journal: bool) -> None:
         self._on_progress("running without faults")
         rehearsal = rehearse(self._loaded, self.result.seed, self._id, folder)
         self._base, recorded, self._scenario = rehearsal.case, rehearsal.outcome, rehearsal.case.load().scenario
@@ -148,6 +142,11 @@ class _Campaign:
         if recorded.undecided:
             self.result.undecided.append(f"without any fault, {recorded.undecided}")
             return
+        if recorded.unjudged:
+            self.result.undecided.append(recorded.unjudged)
+        if keeps_journal:
+            version = version_of(self._loaded, recorded)
+            self._journal = Journal(folder / "trials.jsonl", version, resumes=self._test.resumes)
         self._plan(recorded)
         waiting: deque[tuple[_Attempt, Trial, Future[Outcome]]] = deque()
         while self._heap or waiting:
@@ -213,7 +212,7 @@ class _Campaign:
     def _faults_for(self, recorded: Outcome, starts_ns: Sequence[int]) -> StepFaults:
         return StepFaults(
             recorded, starts_ns, self._names, external=self._external, stores=self._stores,
-            client_timeout_ns=self._timeout_ns,
+            client_timeout_ns=self._timeout_ns, repeatable_calls=recorded.calls if self._is_recorded else (),
         )  # fmt: skip
 
     def _left_out(self, recorded: Outcome) -> Iterator[str]:
@@ -226,7 +225,7 @@ class _Campaign:
             yield f"{format_count(skipped, 'repetition')} of the steps above, such as {example}"
         writers = {step.node for step in recorded.steps if step.kind == "file"}
         if stores := sorted({self._systems[node] for node in self._stores & writers}):
-            yield f"file calls and power cuts of {', '.join(stores)} (`role: store`, without a workload of its own)"
+            yield f"file calls of {', '.join(stores)} (`role: store`, without a workload of its own)"
         if external := sorted({self._systems[node] for node in self._external}):
             yield f"crashes of {', '.join(external)} (`role: external`)"
         patient = [node for node, timeouts in recorded.timeouts.items() if max(timeouts, default=0) > 60 * SECOND]
@@ -260,12 +259,15 @@ class _Campaign:
         faults = attempt.faults
         entries = [{"id": _id_of(number, fault), **fault.entry} for number, fault in enumerate(faults, 1)]
         case = with_faults(self._base, entries, self._until_ns(faults))
+        is_repeated = faults[0].name == "repeated-failure"
+        case = with_repetitions(case, REPETITIONS) if is_repeated else case
         snapshot_ns = self._first_call_ns - 2  # a fault that must be in place before its step comes 1 ns early
         if faults[0].from_ns <= snapshot_ns or snapshot_ns < 0:
             snapshot_ns = BOOTED
         can_branch = snapshot_ns != BOOTED or self._loaded.scenario.count_from == "ready"
         can_branch &= not self._base.faults  # a snapshot's run has no faults
-        records_steps = self._test.depth > 1 and len(faults) == 1
+        can_branch &= not (is_repeated and self._scenario.checks)  # and it has all checks
+        records_steps = self._test.depth > 1 and len(faults) == 1 and not is_repeated
         return Trial(case, self._base if can_branch else None, snapshot_ns, records_steps, self._id)
 
     def _judge(self, attempt: _Attempt, trial: Trial, outcome: Outcome) -> None:
@@ -279,6 +281,8 @@ class _Campaign:
         place, tally = attempt.place, self.result.tallies[attempt.name]
         place.tried += 1
         tally.tried += 1
+        for remark in outcome.remarks:
+            self._remarks.setdefault(remark, _phrase_of(attempt))
         if outcome.failures:
             place.failed += 1
             self._report(attempt, trial.case, outcome.failures)
@@ -342,6 +346,7 @@ class _Campaign:
         number = finding_of(self.result, place, attempt.names, failures[0])
         assert number is not None
         self.result.findings[number - 1].runs += 1
+        self.result.findings[number - 1].add_kinds(failures)
         if number not in place.findings:
             self.result.findings[number - 1].places.append(place)
             place.findings.append(number)
@@ -350,6 +355,10 @@ class _Campaign:
         result = self.result
         if self._journal is not None and self._test.resumes:
             result.notes.append(f"{format_count(self._journal.reused, 'run')} taken from the earlier search")
+        for remark, phrase in self._remarks.items():
+            is_warning = remark.startswith("warning: ")
+            text = remark.removeprefix("warning: ")
+            (result.warnings if is_warning else result.notes).append(f"if {phrase}: {text}")
         for reason, runs in self._undecided.items():
             result.undecided.append(f"{format_count(runs, 'run')} had no verdict: {self._examples[reason]}")
         if self._heap and not result.interrupted:

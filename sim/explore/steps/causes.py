@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from sim.execution.known import NamedFailure
 from sim.explore.steps.listing import Place, caller_of
 from sim.explore.steps.result import StepResult
 from sim.explore.steps.trials import Failure
@@ -11,12 +12,16 @@ from sim.scenario.deployment import REQUEST_CHECKS
 def finding_of(result: StepResult, place: Place, faults: Sequence[str], failure: Failure) -> int | None:
     """Return the number of the finding that explains a failure after the named faults, if there is one.
 
-    It must have the same kind and as many faults. It must also follow a step of the same name, or lie in the same
-    window of the same operation. The kinds of recorded requests name their request, so any other operation counts too.
+    The same damage to the same recorded request is one finding. Otherwise it must have the same kind and as many
+    faults. It must also follow a step of the same name, or lie in the same window of the same operation. The kinds of
+    recorded requests name their request, so any other operation counts too.
     """
     row = result.rows.get(place.row, [])
     for number, finding in enumerate(result.findings, 1):
-        if finding.failure.kind != failure.kind or finding.depth != len(faults):
+        if _damage_of(failure.kind) in filter(None, map(_damage_of, finding.kinds)):
+            return number
+    for number, finding in enumerate(result.findings, 1):
+        if _broad_kind_of(finding.failure) != _broad_kind_of(failure) or finding.depth != len(faults):
             continue
         for other in finding.places:
             if other.row == place.row and not _is_safe_between(row, place, other, faults[0]):
@@ -32,8 +37,22 @@ def unexplained(result: StepResult, place: Place, faults: Sequence[str], failure
     """Return the failure of a run that begins a new finding. A known cause must not hide another kind of failure."""
     if failures and finding_of(result, place, faults, failures[0]) is None:
         return failures[0]
-    reported = {failure.kind for finding in result.findings for failure in finding.failures}
-    return next((failure for failure in failures if failure.kind not in reported), None)
+    reported = {_broad_kind_of(failure) for finding in result.findings for failure in finding.failures}
+    return next((failure for failure in failures[1:] if _broad_kind_of(failure) not in reported), None)
+
+
+def _broad_kind_of(failure: Failure) -> NamedFailure:
+    """One missing transaction leaves other damage at each of its steps."""
+    if failure.kind.check in REQUEST_CHECKS and failure.variant:
+        return failure.kind._replace(failure=failure.variant)
+    return failure.kind
+
+
+def _damage_of(kind: NamedFailure) -> NamedFailure | None:
+    """Whether damage counts as `lost` or as `half-done` depends on whether a later request had been sent."""
+    if kind.check not in REQUEST_CHECKS:
+        return None
+    return kind._replace(failure=kind.failure.replace(": lost in ", ": half-done in ", 1))
 
 
 def _name_of(place: Place) -> tuple[str, ...]:

@@ -100,6 +100,18 @@ def with_faults(case: SeededScenario, faults: Sequence[YamlMapping], until_ns: i
     return case.with_data({**case.data, "duration": duration, "faults": [*_stalls_of(case.data), *faults]})
 
 
+def with_repetitions(case: SeededScenario, repeat: int) -> SeededScenario:
+    """Let the client repeat the request that meets a fault. The scenario's own checks would count its effects."""
+    workload = []
+    for entry in case.workload:
+        if (requests := entry.get("requests")) is not None:
+            options = {"file": requests} if isinstance(requests, str) else requests
+            workload.append({**entry, "requests": {**options, "repeat": repeat}})
+        else:
+            workload.append(entry)
+    return case.with_data({**{key: value for key, value in case.data.items() if key != "checks"}, "workload": workload})
+
+
 def _stalls_of(data: YamlMapping) -> list[YamlMapping]:
     """Stalls only change the order of threads, so every run keeps them."""
     return [fault for fault in data.get("faults") or () if "stall" in fault]

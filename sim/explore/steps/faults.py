@@ -6,12 +6,12 @@ To try a new fault, add its name to `RANKS`, and yield it from the method for it
 import glob
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from sim.explore.case import YamlMapping
 from sim.explore.steps.listing import Place
-from sim.explore.steps.trials import Outcome
+from sim.explore.steps.trials import Call, Outcome
 from sim.faults.awaited import AwaitedCall, AwaitedStep, dump_awaited
 from sim.faults.http import VARIANTS
 from sim.steps.step import Step
@@ -24,7 +24,7 @@ RANKS: Final = {
     "kill": 0, "lost-reply": 2, "slow-reply": 2, "callee-restart": 3, "power-cut": 3, "lost-request": 4,
     "late-reply": 4, "failing-fsync": 4, "full-disk": 5, "second-restart": 4,
     "error-after-effect": -1, "short-stream": -1, "rate-limit": 2, "duplicate-request": 2, "broken-response": 3,
-    "unavailable": 3, "stalled-response": 4,
+    "unavailable": 3, "stalled-response": 4, "repeated-failure": 4,
 }  # fmt: skip
 """The names for `--faults`. The search tries a fault of a low rank at all steps before it goes on to a higher rank.
 
@@ -34,6 +34,9 @@ result of another fault, as a lost request does that of a crash.
 FAULTS: Final = tuple(RANKS)
 
 DOWN_NS: Final = 100 * MS
+REPETITIONS: Final = 32
+"""How often `repeated-failure` strikes. Most drivers' pools have 5 to 30 connections."""
+_REPEATING_NS = 90 * SECOND
 _FULL_NS = 500 * MS
 _TIMEOUT_NS_MAX = 60 * SECOND
 _CHANGES_SHOWN = 3
@@ -92,7 +95,7 @@ class StepFaults:
     """Makes the faults for the steps of one recorded run.
 
     A trigger counts steps from the latest of `starts_ns` before its step, so that it survives edits to other
-    operations. `external` nodes keep their state, so they never crash. The files of `stores` are left alone.
+    operations. `external` nodes keep their state, so they never crash. The file calls of `stores` are left alone.
     """
 
     def __init__(
@@ -104,7 +107,9 @@ class StepFaults:
         external: frozenset[str],
         stores: frozenset[str],
         client_timeout_ns: int,
+        repeatable_calls: Sequence[Call] = (),
     ) -> None:
+        self._repeatable_calls = repeatable_calls
         self._recorded, self._starts_ns, self._names = recorded, starts_ns, names
         self._spared = external | frozenset(recorded.clients)
         self._stores, self._client_timeout_ns = stores, client_timeout_ns
@@ -129,6 +134,23 @@ class StepFaults:
             yield self._crash("kill", step, step.node, "keep", f"crashes after {label_of(step)}{_before(place)}")
         phrase = f"the request {label_of(step)} of {self._names[step.node]} is lost"
         yield self._after("lost-request", step, {"connection": {"nodes": step.peer}}, MS, phrase)
+        if self._is_awaited(step) and not place.repetition:
+            yield self._repeated(step, {"connection": {"nodes": step.peer}}, MS, phrase)
+        if self._is_awaited(step) and not place.repetition and step.http_paths and step.peer not in self._stores:
+            refusal = {"http": {"nodes": step.peer, **VARIANTS["unavailable"], "from": step.node, "count": 1}}
+            phrase = f"{self._names[step.peer]} answers {label_of(step)} with {_status_name(step, 503)}"
+            if not step.lead_ns:
+                yield self._repeated(step, refusal, 50 * MS, phrase)
+
+    def _is_awaited(self, step: Step) -> bool:
+        """Whether a server sends it while a recorded request waits for its reply, so that a retry repeats it."""
+        is_during = any(call.t_ns < step.t_ns < call.ended_ns for call in self._repeatable_calls)
+        return is_during and step.node not in self._spared
+
+    def _repeated(self, step: Step, fault: YamlMapping, for_ns: int, phrase: str) -> StepFault:
+        once = self._after("repeated-failure", step, fault, for_ns, f"{phrase} {REPETITIONS} times in a row")
+        entry = {**once.entry, "times": REPETITIONS}
+        return replace(once, entry=entry, node="", healed_ns=step.t_ns + _REPEATING_NS)  # a restart would refill pools
 
     def _at_reply(self, place: Place) -> Iterator[StepFault]:
         step, request = place.step, place.step.request
@@ -144,7 +166,7 @@ class StepFaults:
             yield self._crash("kill", step, caller, "keep", f"crashes while {reply} is on its way")
         if callee not in self._spared:
             yield self._crash("callee-restart", step, callee, "keep", f"restarts after its reply to {label}")
-        if callee not in self._spared | self._stores:
+        if callee not in self._spared and (callee not in self._stores or step.may_commit):
             yield self._crash("power-cut", step, callee, "lose-unsynced", f"loses power after its reply to {label}")
         for asked in step.opens if callee not in self._stores else ():
             if asked.http_paths:

@@ -14,6 +14,7 @@ from sim.explore.steps.fault_free import BACKGROUND_NS, fault_free, recorded_req
 from sim.explore.steps.suite import with_recorded_requests
 from sim.explore.steps.trials import Call, Outcome, Trial, run_trial
 from sim.recorded.files import REQUESTS_MAX
+from sim.recorded.replay import background_ns
 from sim.scenario.deployment import recorded_workload, runs_programs
 from sim.scenario.errors import ScenarioErrors
 from sim.scenario.folders import folders_near, local_or_bundled
@@ -57,6 +58,8 @@ def _with_enough_rounds(loaded: LoadedScenario, seed: int, campaign: str) -> Reh
     scenario, case = loaded.scenario, None
     is_service = runs_programs(scenario) and scenario.workload and "service" in roles_of(scenario).values()
     extra_ns = _LATE_WORK_NS if is_service else 0
+    if (workload := recorded_workload(scenario)) is not None and workload.requests is not None:
+        extra_ns = max(extra_ns, background_ns(workload.requests))
     for rounds in range(1, _ROUNDS_MAX + 1):
         if case == (case := fault_free(loaded, seed, rounds)):
             break
@@ -66,7 +69,7 @@ def _with_enough_rounds(loaded: LoadedScenario, seed: int, campaign: str) -> Reh
     calls = rehearsal.outcome.calls
     if recorded_workload(scenario) is not None and calls and not rehearsal.outcome.failures:
         needed_ns = calls[: recorded_requests(loaded)][-1].t_ns + 2 * BACKGROUND_NS
-        if needed_ns > rehearsal.busy_until_ns + extra_ns // 2:  # the replies were slow
+        if needed_ns > rehearsal.busy_until_ns + _LATE_WORK_NS // 2:  # the replies were slow
             return _run(rehearsal.case, needed_ns, extra_ns, campaign)
     return rehearsal
 

@@ -1,7 +1,9 @@
 """What the user asks of `sim crash SCENARIO`, and what it has found."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from sim.execution.known import NamedFailure
 from sim.explore.case import SeededScenario
 from sim.explore.crashes.result import Findings
 from sim.explore.steps.faults import FAULTS
@@ -33,6 +35,17 @@ class StepFinding:
     runs: int = 1
     depth: int = 1
     """The number of faults that it needs."""
+    further_kinds: list[NamedFailure] = field(default_factory=list)
+    """Other damage that it causes at other steps. Each kind has its own entry under `known`."""
+
+    @property
+    def kinds(self) -> list[NamedFailure]:
+        return [*(failure.kind for failure in self.failures), *self.further_kinds]
+
+    def add_kinds(self, failures: Sequence[Failure]) -> None:
+        for failure in failures:
+            if failure.kind not in self.kinds:
+                self.further_kinds.append(failure.kind)
 
     @property
     def failure(self) -> Failure:
@@ -63,6 +76,8 @@ class StepResult(Findings[StepFinding]):
     """By the name of the fault."""
     untried: list[str] = field(default_factory=list)
     """What the search leaves out on purpose."""
+    warnings: list[str] = field(default_factory=list)
+    """Behaviour under faults that may be intended, and so fails no check."""
 
     @property
     def new_findings(self) -> list[StepFinding]:

@@ -11,8 +11,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from sim.execution.baselines import baselines_kept_in
-from sim.execution.known import NamedFailure, named_failures
+from sim.execution.baselines import Baselines, baselines_kept_in
+from sim.execution.known import BROAD_ENTRY, NamedFailure, named_failures
 from sim.execution.result import Run
 from sim.execution.running import Running
 from sim.execution.snapshots import BOOTED, snapshots_enabled
@@ -23,7 +23,8 @@ from sim.explore.steps.suite import Exchanges, HarEntry
 from sim.explore.workers.watchdog import OutOfTime, Watchdog
 from sim.explore.workers.worker import RUN_TIMEOUT_S, exclusive_run
 from sim.programs.containers.pins import Pins
-from sim.recorded.footprints import Baseline
+from sim.recorded.client import UNJUDGED
+from sim.recorded.driver import OF_FAULT, WARNING
 from sim.scenario.deployment import client_names, suits_snapshots
 from sim.steps.step import Step
 from sim.world.crash_site import ModelCrash
@@ -31,6 +32,7 @@ from sim.world.garbage import infrequent_gc
 
 _AUDIT_GROWTH = 4
 """A worker audits its 1st, 4th, 16th, ... trial."""
+_OF_FAULTS = (WARNING, OF_FAULT, BROAD_ENTRY)
 
 
 class Failure(NamedTuple):
@@ -39,6 +41,7 @@ class Failure(NamedTuple):
     kind: NamedFailure
     detail: str
     because: tuple[str, ...] = ()
+    variant: str = ""
 
 
 class Call(NamedTuple):
@@ -47,6 +50,7 @@ class Call(NamedTuple):
     t_ns: int
     name: str
     has_succeeded: bool
+    ended_ns: int = 0
 
 
 @dataclass(frozen=True)
@@ -77,6 +81,12 @@ class Outcome:
     has_diverged: bool = False
     """Whether a copy of this run had another fingerprint."""
     notes: tuple[str, ...] = ()
+    remarks: tuple[str, ...] = ()
+    """The warnings and notes on what a fault has caused."""
+    unjudged: str = ""
+    """Why a recorded write cannot pass even without faults. The other writes can still fail."""
+    host_files: tuple[str, ...] = ()
+    """The real files that its Linux programs have read."""
     steps: tuple[Step, ...] = ()
     calls: tuple[Call, ...] = ()
     clients: tuple[str, ...] = ()
@@ -124,7 +134,7 @@ class _Worker:
 
     owner: tuple[str, object] = ("", None)
     snapshots: dict[int, _Snapshot] = field(default_factory=dict)
-    baselines: dict[int, Baseline] = field(default_factory=dict)
+    baselines: Baselines = field(default_factory=dict)
     trials: int = 0
     next_audit: int = 1
     problem: str = ""
@@ -205,7 +215,9 @@ def _finish(running: Running, steps: Callable[[], list[Step]] | None) -> Outcome
     outcome = Outcome(
         _failures(run), running.limit_message or _why_undecided(run), running.effective_faults(),
         run.fingerprint,
-        notes=tuple(note for _, note in run.warnings),
+        notes=tuple(note for subject, note in run.warnings if not subject.startswith(_OF_FAULTS)),
+        remarks=tuple(note for subject, note in run.warnings if subject.startswith(_OF_FAULTS)),
+        unjudged=next((verdict.detail for verdict in run.checks if verdict.variant == UNJUDGED), ""),
     )  # fmt: skip
     if steps is None:
         return outcome
@@ -213,8 +225,12 @@ def _finish(running: Running, steps: Callable[[], list[Step]] | None) -> Outcome
     return replace(
         outcome,
         steps=tuple(steps()),
-        calls=tuple(Call(op.call_ns - run.origin_ns, op.f, op.outcome == "ok") for op in run.history),
+        calls=tuple(
+            Call(op.call_ns - run.origin_ns, op.f, op.outcome == "ok", (op.ret_ns or op.call_ns) - run.origin_ns)
+            for op in run.history
+        ),
         clients=run.clients,
+        host_files=tuple(sorted(set(run.host_files.values()))),
         own_clients=tuple(name for name in run.clients if name not in client_names(running.scenario)),
         timeouts={name: tuple(sorted(machine.timeouts)) for name, machine in machines.items()},
     )
@@ -224,7 +240,7 @@ def _failures(run: Run) -> tuple[Failure, ...]:
     """Those that the scenario does not list under `known` come first, and then the earliest."""
     failed = sorted(run.failed, key=lambda verdict: (bool(verdict.known), verdict.at_ns is None, verdict.at_ns or 0))
     return tuple(
-        Failure(kind, verdict.detail, verdict.because)
+        Failure(kind, verdict.detail, verdict.because, verdict.variant)
         for verdict in failed
         for kind in named_failures(replace(run, checks=(verdict,)))
     )
@@ -237,7 +253,7 @@ def _why_undecided(run: Run) -> str:
     """
     if run.verdict != "unknown":
         return ""
-    undecided = [one for one in run.checks if one.undecided and one.kind != "landmark"]
+    undecided = [one for one in run.checks if one.undecided and one.kind != "landmark" and one.variant != UNJUDGED]
     if run.plan:
         undecided = [one for one in undecided if not one.is_of("answers")]
     elif run.inconclusive:

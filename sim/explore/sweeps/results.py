@@ -18,6 +18,8 @@ import msgspec
 from sim.execution.deploy import deploy
 from sim.execution.identity import service_hashes
 from sim.explore.row import RunSummary
+from sim.explore.sweeps.named_files import named_files
+from sim.scenario.deployment import runs_programs
 from sim.scenario.loader import LoadedScenario
 from sim.scenario.swarm import drawn_parameters, with_parameters
 
@@ -91,12 +93,14 @@ def scenario_hash(loaded: LoadedScenario) -> str:
 
 
 def inputs_hash(loaded: LoadedScenario) -> str:
-    """Hash the real files that the scenario's systems list as their inputs. Returns "" if there are none."""
+    """Hash the real files that the scenario's systems list as their inputs, or name. Returns "" if there are none."""
     try:
         deployments = deploy(with_parameters(loaded.scenario, drawn_parameters(loaded.scenario, 1)), path=loaded.path)
     except (Exception, SystemExit):  # the model's code may raise anything; each of its runs reports that
         return ""
     paths = {path for deployment in deployments for listed in deployment.system.inputs for path in listed()}
+    if runs_programs(loaded.scenario):
+        paths |= set(named_files(loaded, paths))
     digest = blake2b("".join(service_hashes(loaded.scenario).values()).encode(), digest_size=6)
     for path in sorted(paths):
         with suppress(OSError), open(path, "rb") as file:

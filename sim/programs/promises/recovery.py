@@ -71,7 +71,9 @@ class Recovery:
         *,
         backs_off: bool = False,
         with_majority: bool = False,
+        judges_operations: bool = True,
     ) -> None:
+        self._judges_operations = judges_operations
         self._backs_off, self._with_majority = backs_off, with_majority
         self._loops: dict[str, CrashLoop] = {}
         self._world, self._scripts, self._faults = world, scripts, faults
@@ -170,7 +172,7 @@ class Recovery:
         servers = sorted(self._servers().items(), key=lambda item: waits_for_others(item[0]))
         self._problems = list(filter(None, (self._server_problem(*item, is_last=is_last) for item in servers)))
         for system in self._scripts:
-            problem = self._operation_problem(system)
+            problem = self._operation_problem(system) if self._judges_operations else None
             self._problems += filter(None, [problem])
             for client in self._clients(system):
                 if problem is not None and client.script is not None and _goes_on(client.script):

@@ -220,12 +220,13 @@ class PythonNode(WorkloadRunner):
         """Handle the end of the process.
 
         An exit at the node's first start, before the program has ever blocked, is a setup error and aborts the run.
-        Only a client may exit that early, and only with status 0.
+        Only a client may exit that early, and only with status 0. A fault of the disk can explain a failure.
         """
         if self._is_verifying:
             self._end_verifying(location, message or f"exit status {code}")
             return
-        if self._never_blocked and self._node.incarnation == 1 and not self.is_job:
+        has_met_fault = "disk" in self._node._world.fault_kinds.get(self.name, ())
+        if self._never_blocked and self._node.incarnation == 1 and not (self.is_job or (code and has_met_fault)):
             prefix = f"{location}: " if location else ""
             if code:
                 raise self._abort_error(prefix + (message or f"the program exits with status {code}"))

@@ -3,6 +3,7 @@
 import os
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from urllib.parse import quote, urlsplit
 
 from sim.recorded.files.messages import VARIABLE, BadRecording, Request
@@ -112,11 +113,12 @@ class _Transfer:
         method = given.get("request", "HEAD" if "head" in given else method).upper()
         headers = self._headers(content_type)
         for url in urls:
-            self._source.add(Request(place, method, self._url(url, "&".join(filter(None, query))), headers, body))
+            request = Request(place, method, self._url(url, "&".join(filter(None, query))), headers, body)
+            if "location" in given:
+                request = replace(request, redirects="follow-with-method" if "request" in given else "follow")
+            self._source.add(request)
         for name in self._values("output", "dump-header"):
             self._source.mark_written(name)
-        if "location" in given:
-            self._source.remark("-L is left out; add a request for the target of a redirect if it matters", place)
 
     def _url(self, url: str, query: str) -> str:
         if "globoff" not in self._given:

@@ -44,7 +44,8 @@ def read_http(text: str, source: Source) -> None:
     for before, lines, after in parts:
         label = reader.read_settings(before)
         if lines:
-            reader.read_request(lines, label)
+            has_no_redirect = any(re.match(r"\s*(#|//)\s*@no-redirect\b", line.text) for line in before)
+            reader.read_request(lines, label, follows_redirects=not has_no_redirect)
         reader.read_settings(after)
 
 
@@ -84,7 +85,7 @@ class _Reader:
                     self._source.remark(f"@{setting[1]} has no effect", place)
         return label
 
-    def read_request(self, lines: list[_Line], label: str) -> None:
+    def read_request(self, lines: list[_Line], label: str, *, follows_redirects: bool) -> None:
         source, place = self._source, self._place(lines[0])
         if re.match(r"\s*curl\s", lines[0].text):
             read_script("\n".join(map(self._expanded, lines)), source, lines[0].number)
@@ -101,7 +102,8 @@ class _Reader:
             headers = [(key, value) for key, value in headers if key.lower() not in ("x-request-type", "content-type")]
             method, headers, body = "POST", [*headers, ("Content-Type", "application/json")], _graphql(body)
         url = source.with_host(url, place)
-        source.add(Request(place, method, url, tuple(headers), body, label, self._captures(handlers)))
+        request = Request(place, method, url, tuple(headers), body, label, self._captures(handlers))
+        source.add(replace(request, redirects="follow") if follows_redirects else request)
 
     def _head(self, lines: list[_Line]) -> tuple[str, str, list[tuple[str, str]]]:
         first = self._expanded(lines[0]).strip()

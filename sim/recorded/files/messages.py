@@ -2,7 +2,7 @@
 
 import re
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Literal
 from urllib.parse import urlsplit
 
 from sim.wire.names import path_pattern
@@ -22,6 +22,12 @@ class Reply:
     status: int
     headers: tuple[tuple[str, str], ...] = ()
     body: str = ""
+    is_open: bool = False
+    """Whether it is a stream of events that had not ended when the client stopped reading."""
+
+    def header(self, name: str) -> str:
+        """`name` is in lower case."""
+        return next((value for key, value in self.headers if key.lower() == name), "")
 
 
 @dataclass(frozen=True)
@@ -38,6 +44,8 @@ class Request:
     captures: tuple[tuple[str, str], ...] = ()
     """Variables, each with the path of its value in the reply's JSON, or with `header:NAME`."""
     recorded: Reply | None = None
+    redirects: Literal["ignore", "follow", "follow-with-method"] = "ignore"
+    """What the recorded client does with a redirect. After `curl -L -X POST`, even a 303 leads to another POST."""
 
     @property
     def name(self) -> str:
