@@ -98,7 +98,8 @@ class DamageReport:
         parts = [gap.part for gap in gaps if gap.part.kind == "table"] or [gap.part for gap in gaps]
         if any(self._has_more(part) or _has_doubled_number(old[part], new[part], found[part]) for part in parts):
             return "doubled", sent
-        lost = {gap.part: (old[gap.part] & new[gap.part]) & Counter(gap.missing) for gap in gaps if gap.part in parts}
+        missing = {gap.part: Counter(gap.missing) for gap in gaps}
+        lost = {part: ((old[part] & new[part]) - found[part]) & missing[part] for part in parts}
         states = self._baseline.projections
         for number in range(1, sent):
             if any((states[number][part] - states[number - 1][part]) & rows for part, rows in lost.items()):
@@ -108,7 +109,9 @@ class DamageReport:
         is_acknowledged = self._assessment.before is None
         if any(rows for part, rows in lost.items() if part.kind == "table"):
             return "lost", sent
-        if is_acknowledged and all(found[part] == old[part] for part in self._baseline.changed_at(sent)):
+        changed = self._baseline.changed_at(sent)
+        evidence = changed if any(part.kind == "table" for part in changed) else list(found)
+        if is_acknowledged and all(found[part] == old[part] for part in evidence):
             return "lost", self._write or sent
         return "half-done", sent
 
@@ -160,7 +163,8 @@ class DamageReport:
 
 def _paired(gap: Gap) -> tuple[list[tuple[Row, Row]], list[Row], list[Row]]:
     """Take the most similar rows for versions of each other. Return those pairs, and the other rows of each side."""
-    pairs, missing, surplus = [], list(gap.missing), list(gap.surplus)
+    pairs: list[tuple[Row, Row]] = []
+    missing, surplus = list(gap.missing), list(gap.surplus)
     while missing and surplus and len(pairs) < _ROWS_SHOWN:
         row = surplus.pop(0)
         usual = max(missing, key=lambda other: len(set(row) & set(other)))

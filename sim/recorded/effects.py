@@ -41,7 +41,7 @@ class PartnerEffect:
     reply: tuple[tuple[str, str], ...] = ()
     """The values in the system's reply, by path."""
     was_reported_as_failed: bool = False
-    """Whether it has no key, and its caller got an error status. The caller can then neither ask again nor repeat it."""
+    """Whether it has no key, and its caller got an error status. The caller can neither look it up nor repeat it."""
 
     @property
     def system(self) -> str:

@@ -133,8 +133,8 @@ class Replay(ABC):
         session = session or self._session
         try:
             request: Request | None = session.prepared(number)
-        except MissingValue as error:
-            raise CannotReplay(str(error)) from None
+        except MissingValue as missing:
+            raise CannotReplay(str(missing)) from None
         log = self._world.operations
         row = log.open(self._node.name, self.requests[number - 1].name, None, None)
         replies: list[Reply] = []

@@ -143,7 +143,7 @@ class _Scope:
         """Return the scope of the next request."""
         texts = (request.url, request.body, *(value for _, value in request.headers))
         generated = sum(name.startswith("$") for text in texts for name in VARIABLE.findall(text))
-        scope = _Scope(*map(copy, (self.variables, self.fields, self.long, self.short)), self.generated + generated)
+        scope = _Scope({**self.variables}, {**self.fields}, {**self.long}, {**self.short}, self.generated + generated)
         scope._learn(request, {path: _Value(text, Source(number, path)) for path, text in values.items()}, usual)
         return scope
 

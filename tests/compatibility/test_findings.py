@@ -13,6 +13,7 @@ import pytest
 
 import sim
 from sim.cli import main
+from sim.execution.known import with_known
 from sim.execution.running import Running
 from tests.programs.linux.running import needs_linux
 from tests.programs.services.running import need_installation, needs_servers, verdict
@@ -56,7 +57,9 @@ def finding(name, tmp_path, monkeypatch):
 def test_a_saved_finding_fails(finding, failures):
     assert main(["run", str(finding)]) == 1
     run = sim.open_run(f"runs/{finding.stem}-finding-1/1")
-    assert {failed.check: failed.identity or failed.variant for failed in run.failed} == failures
+    assert {failed.check: failed.variant for failed in run.failed} == failures
+    known = [{"check": check, "failure": failure, "reason": "a ticket"} for check, failure in failures.items()]
+    assert with_known(run, sim.load(finding, (f"known={json.dumps(known)}",)).scenario).as_expected
 
 
 @pytest.mark.parametrize(("name", "failures"), CASES)

@@ -2,22 +2,21 @@
 
 import pytest
 
-from sim.recorded.footprints import Baseline, Observation
+from sim.recorded.state import State
 from sim.stores.contents import Contents, File
 from sim.stores.files import digest_of, is_disposable
 from sim.stores.mongodb import without_orphan_chunks
+from tests.recorded.judging import baseline_of, damage_in
 
 
 def state(rows, **texts):
     files = [File(path, len(text), text) for path, text in texts.items()]
-    return Contents({"db.items": [{"name": "a"}] * rows}, {"web.files": files})
+    return State(Contents({"db.items": [{"name": "a"}] * rows}, {"web.files": files}))
 
 
 def judge(first_run, found, *, second_run=None, is_acknowledged=False):
-    runs = [Observation(run, idle=run[-1], restarted=run[-1]) for run in (first_run, second_run or first_run)]
-    sent = len(first_run) - 1
-    difference = Baseline(runs, [False] * sent, ()).compare_files(found, sent, is_acknowledged=is_acknowledged)
-    return difference and (difference.variant, difference.request)
+    damage = damage_in(baseline_of(first_run, second_run), found, is_acknowledged=is_acknowledged)
+    return damage and (damage.kind, damage.request)
 
 
 @pytest.mark.parametrize(

@@ -22,10 +22,10 @@ def read(tmp_path):
 
 def replay(requests, *replies):
     """Return the last request as it is sent after these replies."""
-    session = Session()
-    for request, reply in zip(requests, replies, strict=False):
-        session.learn(request, reply if isinstance(reply, Reply) else Reply(200, (), json.dumps(reply)))
-    return session.prepared(requests[-1])
+    session = Session(requests)
+    for number, reply in enumerate(replies, 1):
+        session.learn(number, reply if isinstance(reply, Reply) else Reply(200, (), json.dumps(reply)))
+    return session.prepared(len(requests))
 
 
 def har(*entries):
@@ -112,6 +112,50 @@ def test_cookies_form_tokens_and_redirects_are_carried_over(read):
     sent = replay(requests, Reply(200, (("set-cookie", "sid=new"), ("location", "/carts/9")), form.format("a+b")))
     assert (sent.url, sent.body) == ("http://localhost/carts/9", "csrf=a%2Bb")
     assert sent.headers == (("Cookie", "sid=new; theme=dark"),)
+
+
+def test_a_request_that_is_sent_again_keeps_its_key_and_its_ids(read):
+    text = "POST /a\n###\nPOST /a/{{id}}\nIdempotency-Key: {{$uuid}}\n###\nPOST /b\nIdempotency-Key: {{$uuid}}\n"
+    session = Session(read(text).requests)
+    session.learn(1, Reply(200, (), '{"id": 1}'))
+    first = session.prepared(2)
+    session.learn(2, Reply(200, (), '{"id": 2}'))
+    assert session.prepared(3).headers != first.headers
+    assert session.prepared(2) == first
+
+
+def test_an_id_that_a_script_spells_out_follows_the_reply(read):
+    session = Session(read("POST /orders\n###\nGET /orders/1?page=1\n").requests)
+    session.expect({1: {"id": "1"}})
+    session.learn(1, Reply(201, (), '{"id": 34}'))
+    assert session.prepared(2).url.endswith("/orders/34?page=1")
+
+
+@pytest.mark.parametrize(
+    ("text", "redirects"),
+    [
+        ("curl localhost/a -d x", "ignore"),
+        ("curl -L localhost/a -d x", "follow"),
+        ("curl -L -X POST localhost/a", "follow-with-method"),
+        ("POST /a", "follow"),
+        ("# @no-redirect\nPOST /a", "ignore"),
+    ],
+)
+def test_redirects_are_followed_as_the_recorded_client_would(read, text, redirects):
+    assert read(text).requests[0].redirects == redirects
+
+
+def test_a_stream_that_ends_early_is_no_acknowledgement():
+    def shape(*events):
+        body = "".join(f"data: {event}\n\n" for event in events)
+        return shape_of(Reply(200, (("Content-Type", "text/event-stream"),), body))
+
+    usual = [shape("a", "[DONE]"), shape("a", "b", "[DONE]")]
+    assert [is_success(found, usual) for found in (shape("c", "[DONE]"), shape("a", "b"), shape())] == [
+        True,
+        False,
+        False,
+    ]
 
 
 def test_a_missing_value_names_its_line(read):

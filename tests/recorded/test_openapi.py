@@ -57,10 +57,11 @@ def new(tmp_path, monkeypatch):
 
 
 def sent_requests():
-    session, sent = Session(), []
-    for request in read_recording("requests.http", ["."]).requests:
-        sent.append(session.prepared(request))
-        session.learn(request, Reply(200, (), json.dumps({"access_token": "abc", "id": 40 + len(sent)})))
+    requests = read_recording("requests.http", ["."]).requests
+    session, sent = Session(requests), []
+    for number in range(1, len(requests) + 1):
+        sent.append(session.prepared(number))
+        session.learn(number, Reply(200, (), json.dumps({"access_token": "abc", "id": 40 + number})))
     return sent
 
 

@@ -18,7 +18,7 @@ def finding_of(result: StepResult, place: Place, faults: Sequence[str], failure:
     """
     row = result.rows.get(place.row, [])
     for number, finding in enumerate(result.findings, 1):
-        if _damage_of(failure.kind) in filter(None, map(_damage_of, finding.kinds)):
+        if failure.kind.check in REQUEST_CHECKS and _damage_of(failure.kind) in map(_damage_of, finding.kinds):
             return number
     for number, finding in enumerate(result.findings, 1):
         if _broad_kind_of(finding.failure) != _broad_kind_of(failure) or finding.depth != len(faults):
@@ -48,10 +48,8 @@ def _broad_kind_of(failure: Failure) -> NamedFailure:
     return failure.kind
 
 
-def _damage_of(kind: NamedFailure) -> NamedFailure | None:
+def _damage_of(kind: NamedFailure) -> NamedFailure:
     """Whether damage counts as `lost` or as `half-done` depends on whether a later request had been sent."""
-    if kind.check not in REQUEST_CHECKS:
-        return None
     return kind._replace(failure=kind.failure.replace(": lost in ", ": half-done in ", 1))
 
 

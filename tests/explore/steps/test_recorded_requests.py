@@ -85,10 +85,15 @@ def test_the_requests_of_a_test_suite_get_the_same_checks(project, sim):
     assert sim("run", "runs/shop/crash/finding-1.yaml")[0] == 1
 
 
-def test_requests_that_change_nothing_are_no_pass(project):
-    result = search(project, "none", "kill", overrides=("workload.requests.ignore=[orders, parcels]",))
-    assert (result.verdict, result.runs) == ("unknown", 0)
-    assert "change no table" in result.undecided[0]
+def test_a_write_that_nothing_judges_is_no_pass_unless_it_is_excluded(project):
+    def ignoring(*names):
+        return search(project, "none", "lost-reply", overrides=(f"workload.requests.ignore={json.dumps(names)}",))
+
+    blind = ("orders", "parcels", "GET /orders/*", "bank.POST /charges")
+    result = ignoring(*blind)
+    assert (result.verdict, result.runs > 0) == ("unknown", True)
+    assert result.undecided[0].startswith("nothing judges POST /orders")
+    assert ignoring(*blind, "POST /orders").ok
     (finding,) = search(project, "no-key", "lost-reply", overrides=('workload.requests.ignore="*"',)).findings
     assert finding.kind == "no-double-effect"
 
