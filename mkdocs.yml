@@ -89,6 +89,7 @@ nav:
           - docs/reference/containers.md
           - docs/reference/ai.md
           - docs/reference/steps.md
+          - docs/reference/verdicts.md
           - docs/reference/stores.md
           - docs/reference/crashes.md
           - docs/reference/maelstrom.md

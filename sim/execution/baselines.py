@@ -107,9 +107,9 @@ def _disturb_less(plan: ReplayPlan, seen: Observation, replay: Judge) -> bool:
 
     A read may work only once, and a reservation or a token may expire.
     """
-    options, deviation, is_denied = replay.options, seen.deviation, seen.answers[-1].is_denied
+    options, deviation = replay.options, seen.deviation
     reads = [number for read in plan.reads for number in read.numbers]
-    if deviation in reads and not is_denied:
+    if deviation in reads and not seen.is_denied:
         plan.set_reads(replay.requests, sorted(set(reads) - {deviation}))
         plan.writes = sorted((*plan.writes, deviation))
     elif shorter := [wait_ns for wait_ns in (options.quiet, options.every) if wait_ns < plan.wait_ns]:

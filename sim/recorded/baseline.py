@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 from sim.recorded.file_baseline import FileBaseline
 from sim.recorded.files import Request
 from sim.recorded.observe import Observation
-from sim.recorded.plan import ReplayPlan, is_login
-from sim.recorded.session import Values, noun_of
+from sim.recorded.plan import ReplayPlan
+from sim.recorded.session import Values, is_cookie, noun_of
 from sim.recorded.shapes import is_success, shape_of, shows_error
 from sim.recorded.state import Answer, Part, State, parts_of_answer
 from sim.recorded.variation import Variation
@@ -68,7 +68,12 @@ class Baseline:
 
     # What the user excludes.
 
-    def is_ignored(self, name: str, *, is_table: bool = False) -> bool:
+    def is_ignored(self, name: str) -> bool:
+        """`name` is that of a recorded request, or of a field in its reply. Its pattern must begin with a method."""
+        patterns = [pattern for pattern in self._ignore if " " in pattern]
+        return self._mark_matched([pattern for pattern in patterns if fnmatchcase(name.lower(), _glob_of(pattern))])
+
+    def _is_ignored_data(self, name: str, *, is_table: bool) -> bool:
         """A pattern may leave out the system and the database. A lone `*` stands only for the tables."""
         words = name.replace(": ", ".").lower().split(".")
         endings = [".".join(words[start:]) for start in range(len(words))]
@@ -77,9 +82,12 @@ class Baseline:
         return self._mark_matched(matching)
 
     def _is_ignored_part(self, part: Part, column: str) -> bool:
-        if column:
-            return self.is_ignored(f"{part}.{column}", is_table=part.kind == "table")
-        return self.is_ignored(str(part), is_table=part.kind == "table") or self.is_ignored(part.name)
+        """A column that is ignored in a table is also ignored where a reply shows it under the same name."""
+        name = f"{part}.{column}" if column else str(part)
+        if part.kind != "read":
+            return self._is_ignored_data(name, is_table=part.kind == "table")
+        columns = {pattern.rpartition(".")[2].lower() for pattern in self._ignore if "." in pattern.partition(" ")[0]}
+        return self.is_ignored(name) or self.is_ignored(part.name) or column.rpartition(".")[2].lower() in columns
 
     def _is_ignored_file(self, name: str) -> bool:
         return self._mark_matched([pattern for pattern in self._ignore if fnmatchcase(name, pattern)])
@@ -123,16 +131,10 @@ class Baseline:
         ]
 
     def logins(self, sent: int) -> list[int]:
-        """Return those of the first `sent` requests that a client repeats if its session has ended."""
-        writes = (number for number in self.plan.writes if number <= sent and is_login(self.requests[number - 1]))
-        return [number for number in writes if self.gives_values(number)]
-
-    def gives_values(self, number: int) -> bool:
-        """Whether later requests depend on its reply."""
-        return self.sets_cookies(number) or bool(self.plan.paths_used_of(number))
+        return [number for number in self.plan.logins if number <= sent]
 
     def sets_cookies(self, number: int) -> bool:
-        return any(path.startswith("cookie:") for path in self.brisk.values.get(number, ()))
+        return any(map(is_cookie, self.brisk.values.get(number, ())))
 
     # Replies.
 
@@ -177,18 +179,29 @@ class Baseline:
 
     # Ids.
 
+    def constant_ids(self) -> dict[int, Values]:
+        """Return the ids in the replies to writes that are the same in all fault-free runs."""
+        return {
+            number: {path: text for path, text in values.items() if path == "header:location" or is_named_like_id(path)}
+            for number, values in self.constant_values().items()
+            if number in self.plan.writes
+        }
+
     def id_paths(self, write: int) -> list[str]:
-        """Return the paths of the values in a write's reply that later requests use, or spell out in their URL."""
+        """Return the paths of a write's own id in its reply, and of the other values that later requests use."""
         segments = {segment for request in self.requests[write:] for segment in urlsplit(request.url).path.split("/")}
         values = self.brisk.values.get(write, {})
         spelt = {path for path, text in values.items() if text in segments and is_named_like_id(path)}
-        if "header:location" in values and values["header:location"].rpartition("/")[2] in segments - {""}:
-            spelt.add("header:location")
-        return sorted(spelt | self.plan.paths_used_of(write))
+        own = {path for path in values if is_named_like_id(path) and noun_of(path) in ("", self._noun_of(write))}
+        own |= values.keys() & {"header:location"}
+        return sorted(spelt | own | self.plan.paths_used_of(write))
+
+    def _noun_of(self, write: int) -> str:
+        return noun_of(self.requests[write - 1].name.rstrip("/*").rpartition("/")[2]) if write else ""
 
     def _id_columns(self, write: int) -> dict[str, list[IdColumn]]:
         """For each of the `id_paths`, return the columns that get its value in all runs, the most likely first."""
-        noun = noun_of(self.requests[write - 1].name.rstrip("/*").rpartition("/")[2]) if write else ""
+        noun = self._noun_of(write)
 
         def likelihood(found: IdColumn) -> tuple[object, ...]:
             is_key = (found.part, found.column) in self.keys or found.column.rpartition(".")[2] in ("id", "_id")

@@ -28,6 +28,7 @@ class Interruption:
     is_acknowledged: bool = True
     values: dict[int, Values] = field(default_factory=dict)
     """Those of the replies of this run."""
+    has_logged_in_again: bool = False
 
 
 class WrongStatus(NamedTuple):
@@ -47,7 +48,8 @@ class Comparison:
         self.done = done
         self._write = write = interruption.write
         self._is_before = done < write
-        self._last = max(done, interruption.sent)
+        self.last = max(done, interruption.sent)
+        """The last request that may have left something."""
         self.failed_reads: list[str] = []
         """The reads that get no reply or an unusual 5xx."""
         self.statuses: list[WrongStatus] = []
@@ -57,7 +59,9 @@ class Comparison:
         self.effects = self._standing_effects()
         parts = {part: rows for part, rows in state.parts.items() if part.kind != "effect"}
         self.found = baseline.variation.project(parts | parts_of_effects(self.effects))
-        self.matcher = RowMatcher(baseline, self.found, write, done)
+        self.matcher = RowMatcher(
+            baseline, self.found, write, done, has_logged_in_again=interruption.has_logged_in_again
+        )
         self.matcher.learn_ids(interruption.values, self.effects)
         gaps = self.matcher.gaps()
         self.has_failure_record = any(is_marked_as_failed(gap, baseline.projections[done]) for gap in gaps)
@@ -67,10 +71,10 @@ class Comparison:
         for gap in gaps:
             if gap.part.kind != "read":
                 self._sort(gap)
-        self.files = baseline.files.missing(state.contents, done, self._last, by_outline=self.is_seen)
+        self.files = baseline.files.missing(state.contents, done, self.last, by_outline=self.is_seen)
         """The descriptions of the missing files, by group."""
         self._add_partial_file()
-        self.surplus_files = baseline.files.surplus(state.contents, done, self._last)
+        self.surplus_files = baseline.files.surplus(state.contents, done, self.last)
 
     def gaps_of(self, kind: str) -> list[Gap]:
         return [gap for gap in self.gaps if gap.part.kind == kind]
@@ -100,8 +104,10 @@ class Comparison:
         """An effect that was never confirmed counts only in place of one that is missing."""
         baseline = self._baseline
         usual = Counter(effect.name for effect in baseline.states[self.done].effects)
-        own = {part.name for part in baseline.changed_at(self._write) if part.kind == "effect"}
-        standing = without_compensated(self._state.effects, usual, own, self._interruption.since_ns)
+        before, after = (baseline.states[done].effects for done in (max(self._write - 1, 0), self._write))
+        standing = without_compensated(
+            self._state.effects, baseline.states[self.done].effects, after[len(before) :], self._interruption.since_ns
+        )
         counts = Counter(effect.name for effect in standing if effect.is_certain)
         self.unconfirmed: list[str] = []
         """The names of the effects that may have occurred more often than without faults."""
@@ -115,14 +121,14 @@ class Comparison:
             elif effect.is_certain or counts[effect.name] < usual[effect.name]:
                 counts[effect.name] += not effect.is_certain
                 effects.append(effect)
-            elif usual[effect.name] and Part("effect", effect.name) in baseline.changed_by(self._last):
+            elif usual[effect.name] and Part("effect", effect.name) in baseline.changed_by(self.last):
                 self.unconfirmed.append(effect.name)
         return effects
 
     def _can_reads_see_write(self) -> bool:
         """If the reply was lost and no row has its id, the reads that need the id would find nothing."""
         baseline, answers = self._baseline, self._state.answers
-        has_id_column = bool(baseline.id_columns(self._write))
+        has_id_column = not baseline.plan.paths_used_of(self._write).isdisjoint(baseline.id_columns(self._write))
         return any(
             not answers[name].is_server_error if name in answers else has_id_column and bool(answers or self._is_before)
             for name in baseline.reads_that_see(self._write)
@@ -153,7 +159,7 @@ class Comparison:
 
     def _sort(self, gap: Gap) -> None:
         part = gap.part
-        if part not in self._baseline.changed_by(self._last):
+        if part not in self._baseline.changed_by(self.last):
             if part.kind == "table" and len(gap.missing) > len(gap.surplus):
                 self.gaps.append(gap)
             elif part.kind == "table" and len(gap.missing) < len(gap.surplus):
@@ -178,7 +184,7 @@ class Comparison:
             return True
         if self.is_seen or self.has_failure_record or is_bookkeeping_table(part) or not write:
             return False
-        is_of_login = any(part in baseline.changed_at(login) for login in baseline.logins(self._last))
+        is_of_login = any(part in baseline.changed_at(login) for login in baseline.logins(self.last))
         return not is_of_login and (self._is_before or not is_idempotent(baseline.requests[write - 1]))
 
     def _is_second_copy(self, gap: Gap) -> bool:
@@ -191,7 +197,7 @@ class Comparison:
             next((found.part for found in columns if found.part.kind == "table"), None)
             for columns in baseline.id_columns(write).values()
         )
-        if self._is_before or gap.part not in tables or write in baseline.logins(write):
+        if self._is_before or gap.part not in tables or write in baseline.plan.logins:
             return False
         added = baseline.projections[write][gap.part] - baseline.projections[write - 1][gap.part]
         return any(self.matcher.differs_only_in_ids(gap.part, row, usual) for row in gap.surplus for usual in added)
@@ -203,4 +209,4 @@ class Comparison:
         has_rows = any(part.kind == "table" for part in baseline.changed_at(write))
         may_have_row = has_rows or len(stores.systems_to_read()) < len(stores.accesses)
         if self._is_before and not may_have_row and baseline.files.has_begun_only_file(contents, write):
-            self.files |= baseline.files.missing(contents, write, self._last)
+            self.files |= baseline.files.missing(contents, write, self.last)

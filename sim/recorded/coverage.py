@@ -69,7 +69,7 @@ def _is_judged(baseline: Baseline, number: int) -> bool:
 def _may_change_nothing(baseline: Baseline, number: int) -> bool:
     request = baseline.requests[number - 1]
     was_refused = request.recorded is not None and request.recorded.status >= 300
-    return is_harmless(request) or was_refused or number in baseline.logins(number)
+    return is_harmless(request) or was_refused or number in baseline.plan.logins
 
 
 def _has_failed(request: Request, answer: Answer) -> bool:

@@ -6,7 +6,7 @@ PUT and DELETE may be repeated, so only the last of them counts for each path.
 import json
 import re
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -21,7 +21,7 @@ _UNDOES = re.compile(
     r"(?i)refund|cancel|void|release|revers|revert|undo|roll_?back|compensat|abort|revoke|restock|un(reserv|hold|book)"
     r"|delete|remove"
 )
-_VERB_FIELDS = ("action", "op", "operation", "state", "status", "type")
+_VERB_FIELDS = ("action", "op", "operation", "state", "status")
 
 
 @dataclass(frozen=True, eq=False)
@@ -42,6 +42,11 @@ class PartnerEffect:
     """The values in the system's reply, by path."""
     was_reported_as_failed: bool = False
     """Whether it has no key, and its caller got an error status. The caller can neither look it up nor repeat it."""
+
+    @property
+    def kind(self) -> tuple[str, bool]:
+        """Its name, and whether it undoes something or says so, as a mail about a cancellation does."""
+        return self.name, self.undoes or any(map(_UNDOES.search, self.row.values()))
 
     @property
     def system(self) -> str:
@@ -120,19 +125,20 @@ class ExternalEffects:
 
 
 def without_compensated(
-    effects: Sequence[PartnerEffect], usual: Mapping[str, int], own: Collection[str], since_ns: int
+    effects: Sequence[PartnerEffect], usual: Sequence[PartnerEffect], own: Sequence[PartnerEffect], since_ns: int
 ) -> list[PartnerEffect]:
     """Remove each compensation, together with the effect that it undoes.
 
-    A refund can also be the purpose of a request. So a compensation must exceed the `usual` count of its name, come
+    A refund can also be the purpose of a request. So a compensation must exceed the `usual` count of its kind, come
     after the interrupted write began at `since_ns`, and not be one of that write's `own` effects.
     """
-    spare = Counter(effect.name for effect in effects)
-    spare.subtract(usual)
+    spare = Counter(effect.kind for effect in effects) - Counter(effect.kind for effect in usual)
+    own_kinds = {effect.kind for effect in own}
     standing: list[PartnerEffect] = []
     for effect in effects:
-        if effect.undoes and spare[effect.name] > 0 and effect.at_ns >= since_ns and effect.name not in own:
-            spare[effect.name] -= 1
+        _, may_undo = kind = effect.kind
+        if may_undo and spare[kind] and effect.at_ns >= since_ns and kind not in own_kinds:
+            spare[kind] -= 1
             if (undone := _undone_by(effect, standing, since_ns)) is not None:
                 standing.remove(undone)
         else:
@@ -143,6 +149,8 @@ def without_compensated(
 def _undone_by(compensation: PartnerEffect, standing: Sequence[PartnerEffect], since_ns: int) -> PartnerEffect | None:
     """Prefer an effect whose id it names. Otherwise take the most similar effect of the interrupted write."""
     candidates = [effect for effect in reversed(standing) if effect.system == compensation.system]
+    if not compensation.undoes:  # a notice withdraws only an earlier notice
+        candidates = [effect for effect in candidates if effect.name == compensation.name and effect.at_ns >= since_ns]
     if named := [effect for effect in candidates if _names_an_id(compensation, effect)]:
         return named[0]
     recent = [effect for effect in candidates if effect.at_ns >= since_ns and not effect.undoes]

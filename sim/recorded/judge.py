@@ -7,7 +7,8 @@ system has recovered, the client goes on as a careful client would:
 2. It sends the request again, if the request is idempotent, has a key, or has left nothing that can be seen.
 3. It finishes the recording, and looks at the state again.
 
-Each of these gets `within` to come right. `comparison.py` decides which differences count.
+Each of these gets `within` to come right. `careful.py` sends the requests, and `comparison.py` decides which
+differences count.
 """
 
 from collections.abc import Sequence
@@ -18,25 +19,23 @@ from typing import Any
 from sim.model import System
 from sim.programs.supervised import Supervised
 from sim.recorded.baseline import Baseline
+from sim.recorded.careful import CarefulClient, Finished
 from sim.recorded.client import UNJUDGED, Advised, RecordedClient
 from sim.recorded.comparison import Comparison, Interruption
 from sim.recorded.coverage import doubts_about, excerpt_of, judges_of, notes_on, some_of
 from sim.recorded.damage import Assessment, DamageReport
 from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Patience, Procedure, note, warn
 from sim.recorded.files import Recording, Request, read_recording
-from sim.recorded.logins import is_ignored, plan_of
-from sim.recorded.plan import has_key, is_idempotent
-from sim.recorded.replay import Replay, replay_of, workload_of
-from sim.recorded.state import Answer, State
-from sim.recorded.verdicts import ALL_OR_NOTHING, ENDS, HEALTHY, NO_DOUBLE_EFFECT, Verdicts
+from sim.recorded.logins import plan_of
+from sim.recorded.plan import has_key, is_idempotent, request_name_of
+from sim.recorded.replay import replay_of, workload_of
+from sim.recorded.state import Answer
+from sim.recorded.verdicts import ALL_OR_NOTHING, ENDS, HEALTHY, NO_DOUBLE_EFFECT
 from sim.scenario.deployment import REQUEST_CHECKS
 from sim.scenario.schema import Scenario
 from sim.world.node import Node
-from sim.world.units import format_count, format_ns
+from sim.world.units import format_ns
 from sim.world.world import World
-
-_TRY_AGAIN = 503
-"""With this status, a service says that its failure is temporary."""
 
 
 def put_replay(system: System[Any], scenario: Scenario) -> None:
@@ -57,26 +56,16 @@ def _files_of(recording: Recording) -> list[str]:
     return [recording.path, *recording.included]
 
 
-class _Finished(Exception):
-    """A check has failed, or the client cannot go on. The verdicts so far stand."""
-
-
-class Judge(Replay):
+class Judge(CarefulClient):
     """Emits a `RequestsJudged` for each of the `REQUEST_CHECKS`."""
-
-    _baseline: Baseline
-    _interruption: Interruption
 
     def __init__(self, world: World, scenario: Scenario, folders: Sequence[str]) -> None:
         super().__init__(world, scenario, folders)
         self.baseline: Baseline | str = ""
         """It must be set before the epilogue begins. A text says why there is none."""
-        self._verdicts = Verdicts(self._timeout_ns, lambda: self._ended_at)
         self._answers: list[Answer] = []  # up to the first fault
         self._sent_ns: list[int] = []
         self._story: list[str] = []  # what the client has done since
-        self._lost_reply = 0  # the write whose reply is presumed
-        self._can_send = True
         self._last_write = 0  # the latest that was sent after the recovery
 
     def _procedure(self) -> Procedure[None]:
@@ -89,7 +78,7 @@ class Judge(Replay):
                 raise CannotReplay(self.baseline)
             self._begin(self.baseline)
             yield self.options.quiet
-            with suppress(_Finished):
+            with suppress(Finished):
                 yield from self._judge()
         except CannotReplay as problem:
             for check in REQUEST_CHECKS:
@@ -133,7 +122,7 @@ class Judge(Replay):
         since_ns = self._sent_ns[write - 1] if write else 0
         self._interruption = Interruption(sent, write, since_ns, is_acknowledged, self._session.values)
         self._lost_reply = 0 if is_acknowledged else write
-        self._session.expect(baseline.constant_values())
+        self._session.expect(baseline.constant_ids())
         self._story.append(f"{self.requests[sent - 1].name} got {answer}")
         doubts = doubts_about(baseline, self.options)
         for subject, text in notes_on(baseline, self.options, list(self._scenario.systems)):
@@ -183,7 +172,7 @@ class Judge(Replay):
 
     def _awaits_retry(self, number: int) -> bool:
         """A key is the client's promise to retry until it has an answer. A client also cannot go on without a login."""
-        return has_key(self.requests[number - 1]) or number in self._baseline.logins(number)
+        return has_key(self.requests[number - 1]) or number in self._baseline.plan.logins
 
     def _may_retry(self, first: Assessment) -> bool:
         """A partial state that clients can see is a failure, even if a retry would repair it, unless there is a key."""
@@ -198,7 +187,7 @@ class Judge(Replay):
 
     def _retry(self, first: Assessment) -> Procedure[None]:
         write = self._interruption.write
-        if not first.has_damage:
+        if first.match is None and not first.has_damage:
             self._accept(first, write)
         if first.match is first.before and not self._is_repeatable(write) and self._has_unseen_stores():
             yield max(0, self._baseline.plan.wait_ns - self.options.quiet)  # a queue may still hold the first attempt
@@ -206,13 +195,16 @@ class Judge(Replay):
             if not self._may_retry(first):
                 self._accept(first, write)
                 return
+        self._interruption.has_logged_in_again |= write in self._baseline.plan.logins
         yield from self._complete(write, first)
         yield self.options.quiet if write == self._baseline.plan.writes[-1] else self.options.every
         second = yield from self._await_state(write, is_first=False)
         if first.has_damage and second.has_damage:
             self._fail(first, write, later=[f"{self._story[-1]}, and did not repair that"])
         self._accept(second, write)
-        if first.has_damage:
+        if first.match is not None:
+            self._note_tolerated(first.match)
+        elif not (first.before or first.after).does_view_agree:
             places = DamageReport(self._baseline, first, self._interruption, write).damages()[0].places
             warn(self._world, f"{self.requests[write - 1].name} is half done in {some_of(places)} until it is retried")
 
@@ -257,7 +249,7 @@ class Judge(Replay):
             self._lost_reply = 0
             self._judge_recovery(name, refusal, patience)
         subject = "the retry" if number == self._interruption.write else f"then {name}"
-        self._story[1 + (number > self._interruption.write and len(self._story) > 1) :] = [f"{subject} got {answer}"]
+        self._story = [*self._story[:2], f"{subject} got {answer}"]
 
     def _fail_to_complete(self, number: int, answer: Answer, first: Assessment, now: Assessment) -> None:
         write, name = self._interruption.write, self.requests[number - 1].name
@@ -274,7 +266,7 @@ class Judge(Replay):
             left += first.match.surplus_files if first.match else ()
             lines = [f"{self._story[0]}; {still}", *([f"left behind: {some_of(left)}"] if left else [])]
             self._verdicts.add_refusal(self.requests[(write or number) - 1].name, name, answer, lines)
-        raise _Finished
+        raise Finished
 
     def _excuse_for_refusal(self, number: int, answer: Answer, now: Assessment) -> str:
         before = now.before or now.after
@@ -290,8 +282,8 @@ class Judge(Replay):
     def _probe(self, write: int) -> Procedure[None]:
         """No write has been sent since the recovery. See whether one still works, without judging what it leaves."""
         usual = self._baseline.brisk.repeated_status
-        if usual and not self._lost_reply and 0 < usual < 400:
-            answer = yield from self._send_until(write, accepted=(usual,))
+        if not self._lost_reply and 0 < usual < 400:
+            answer = yield from self._send_until(write, lambda answer: 0 < answer.status < 400)
             if answer.status >= 400 and not answer.is_server_error and self._is_repeatable(write):
                 name = self.requests[write - 1].name
                 still = f"the same request still got {answer} after {format_ns(self.options.within)}"
@@ -302,164 +294,24 @@ class Judge(Replay):
             self._verdicts.add(check, "idle", "a request was repeated without regard to its effects")
         for number in range(self._interruption.sent, len(self.requests) + 1) if self._can_send else ():
             if self._session.has(self._baseline.plan.needs[number]):
-                yield from self._send_until(number)
-
-    def _send_until(self, number: int, accepted: Sequence[int] = range(1, 500)) -> Procedure[Answer]:
-        """Send a request until it gets one of these statuses, or `within` has passed. A lasting 5xx fails."""
-        name, patience = self.requests[number - 1].name, Patience(self._world, self.options.within)
-        answer = first = yield from self._send_checked(number)
-        while answer.status not in accepted and answer.status >= 400 * bool(answer.status) and not patience.is_over:
-            yield patience.pause_ns()
-            answer = yield from self._send_checked(number)
-        if answer.is_server_error:
-            self._verdicts.add_server_error(name, answer, f"it still did after {format_ns(self.options.within)}")
-            raise _Finished
-        self._judge_recovery(name, first, patience)
-        return answer
-
-    def _judge_recovery(self, name: str, first: Answer, patience: Patience) -> None:
-        """A request has succeeded at last. If no time was needed, then no lock or circuit breaker has expired."""
-        if first.is_server_error and first.status != _TRY_AGAIN and not patience.has_waited:
-            self._verdicts.add_server_error(name, first, "it succeeds if it is sent again at once")
-        elif first.is_server_error:
-            note(
-                self._world,
-                f"recovery of {name}",
-                f"after the recovery, {name} got {first} before it succeeded",
-                is_of_fault=True,
-            )
-        self._verdicts.add_healthy()
-
-    def _send_checked(self, number: int) -> Procedure[Answer]:
-        answer = yield from self._send(number)
-        is_denied = answer.is_denied and not self._baseline.is_acknowledged(number, answer)
-        if is_denied and (yield from self._log_in_again(number - 1)):
-            answer = yield from self._send(number)
-        self._require_end(self.requests[number - 1].name, answer)
-        return answer
-
-    def _require_end(self, name: str, answer: Answer) -> None:
-        self._verdicts.add_answer(name, answer)
-        if answer.error == TIMED_OUT:
-            raise _Finished
-
-    def _log_in_again(self, sent: int) -> Procedure[bool]:
-        """A session may live in memory, or expire. Return whether the first `sent` requests have a login."""
-        plan = self._baseline.plan
-        logins = self._baseline.logins(sent)[-1:]
-        forms = {source.number for login in logins for source in plan.needs[login] if source.number not in plan.writes}
-        for number in (*sorted(forms), *logins):
-            if self._session.has(plan.needs[number]):
-                yield from self._send(number)
-                note(self._world, "login", "the client had to log in again after the faults", is_of_fault=True)
-        return bool(logins)
-
-    # Looking at the state.
-
-    def _await_state(self, done: int, *, may_be_absent: bool = False, is_first: bool = True) -> Procedure[Assessment]:
-        """Look until the state is as without faults. The first time, background work may also remove leftovers."""
-        patience = Patience(self._world, self.options.within)
-        failed: dict[str, Answer] = {}
-        while True:
-            try:
-                found = yield from self._assess(done, may_be_absent=may_be_absent)
-            except CannotReplay:
-                if patience.is_over:
-                    raise
-            else:
-                for name in [name for name in failed if name not in found.failed_reads]:
-                    self._judge_recovery(name.partition(" (")[0], failed.pop(name), patience)
-                failed = {name: found.state.answers[name] for name in found.failed_reads} | failed
-                if patience.is_over or (found.match and not (is_first and found.match.leftovers)):
-                    return found
-            yield patience.pause_ns()
-
-    def _assess(self, done: int, *, may_be_absent: bool) -> Procedure[Assessment]:
-        baseline, session, lost = self._baseline, self._session, self._lost_reply
-        state = yield from self._observe(done)
-        if lost:
-            earlier = [values for number, values in session.values.items() if number < lost]
-            presumed = baseline.presumed_values(lost, state, earlier)
-            if presumed != session.values.get(lost):
-                session.set_values(lost, presumed)
-                if baseline.plan.paths_used_of(lost) or baseline.id_columns(lost):
-                    state = yield from self._observe(done)
-        before = Comparison(baseline, state, self._interruption, done - 1) if may_be_absent else None
-        return Assessment(state, Comparison(baseline, state, self._interruption, done), before)
-
-    def _observe(self, done: int) -> Procedure[State]:
-        """The reads come first, because a service may finish its recovery only when it is asked."""
-        baseline, plan = self._baseline, self._baseline.plan
-        answers = (yield from self._look(plan)) if self._can_send else {}
-        usual = baseline.states[done].answers
-
-        def denied() -> list[str]:
-            return [name for name in usual if name in answers and answers[name].is_denied and not usual[name].is_denied]
-
-        if self._lost_reply and baseline.sets_cookies(self._lost_reply):
-            answers = {name: answer for name, answer in answers.items() if name not in denied()}
-        elif denied() and (yield from self._log_in_again(done - bool(self._lost_reply))):
-            answers = yield from self._look(plan)
-        for name, answer in answers.items():
-            self._require_end(name.partition(" (")[0], answer)
-        contents = yield from self._stores.read(plan.stores)
-        return State(contents, answers, self._effects.so_far(plan.stores.systems_to_read()))
+                yield from self._send_until(number, lambda answer: not answer.is_server_error)
 
     # Verdicts on a state.
 
     def _accept(self, found: Assessment, sent: int) -> None:
-        """Raise _Finished if the state is not that of a fault-free run."""
+        """Raise Finished if the state is not that of a fault-free run."""
         if found.has_damage:
             self._fail(found, sent)
-        if (match := found.match) is None:
+        match = found.match or found.after
+        self._verdicts.add_agreement(self._baseline, match, self.options, reads=len(found.state.answers))
+        self._note_tolerated(match)
+        if found.match is None:
             name = found.failed_reads[0]
             still = f"it still did after {format_ns(self.options.within)}"
-            self._verdicts.add_server_error(name.partition(" (")[0], found.state.answers[name], still)
-        self._pass(match or found.after, found.state)
-        if match is None:
-            raise _Finished
+            self._verdicts.add_server_error(request_name_of(name), found.state.answers[name], still)
+            raise Finished
 
-    def _fail(self, found: Assessment, sent: int, later: Sequence[str] = ()) -> None:
-        baseline = self._baseline
-        told = self._story[: 1 if later else None]
-        story = f"{'; '.join(told)}; {format_ns(self.options.quiet + self.options.within)} later"
-        write = self._interruption.write
-        blamed = sent if sent == self._interruption.sent else write or sent
-        for damage in DamageReport(baseline, found, self._interruption, blamed).damages():
-            names = (
-                self.requests[number - 1].name for number in (damage.request, baseline.plan.write_at(damage.request))
-            )
-            name = next(names)
-            self._verdicts.add_damage(damage, name, next(names) if write else name, story, later)
-            if damage.kind == "external":
-                advice = tuple(line for effect in damage.places for line in self._effects.advice(effect))
-                self._world.record_event(self._node, Advised(NO_DOUBLE_EFFECT, advice))
-        raise _Finished
-
-    def _pass(self, match: Comparison, state: State) -> None:
-        baseline, verdicts = self._baseline, self._verdicts
-        last = max(match.done, self._interruption.sent)
-        for system, why in baseline.plan.stores.unreadable.items():
-            if not is_ignored(system, self.options):
-                verdicts.add(ALL_OR_NOTHING, "unknown", why)
-                verdicts.add(NO_DOUBLE_EFFECT, "unknown", why)
-        counts = {
-            "read": len(state.answers),
-            "table": sum(part.kind == "table" for part in baseline.changed_by(last)),
-            "file": len(baseline.files.changed_by(last)),
-            "external effect": sum(part.kind == "effect" for part in baseline.changed_by(last)),
-        }
-        if compared := [format_count(count, noun) for noun, count in counts.items() if count]:
-            verdicts.add(ALL_OR_NOTHING, "pass", f"{', '.join(compared)} as without faults")
-        verdicts.add(ALL_OR_NOTHING, "idle", "the requests so far change nothing that can be compared")
-        for name in match.unconfirmed:
-            why = "an attempt that was never answered may have taken effect too; send a key"
-            verdicts.add(NO_DOUBLE_EFFECT, "unknown", f"{name} arrived again without an idempotency key, and {why}")
-        if any(judges_of(baseline, write) for write in baseline.plan.writes if write <= last):
-            verdicts.add(NO_DOUBLE_EFFECT, "pass", "no effect occurred more often than without faults")
-        verdicts.add(NO_DOUBLE_EFFECT, "idle", "the requests have no effect that can be counted")
-        if state.answers and not match.failed_reads:
-            verdicts.add_healthy()
+    def _note_tolerated(self, match: Comparison) -> None:
         for name in match.reported_as_failed:
             warn(self._world, f"{name} has taken effect although its request has failed; a key would allow a retry")
         if left := [*(str(gap.part) for gap in match.leftovers), *match.surplus_files]:
@@ -467,3 +319,18 @@ class Judge(Replay):
         if accepted := list(match.matcher.accepted):
             text = f"other values than without faults are taken for bookkeeping of retries in: {some_of(accepted)}"
             note(self._world, "bookkeeping", text, is_of_fault=True)
+
+    def _fail(self, found: Assessment, sent: int, later: Sequence[str] = ()) -> None:
+        """`later` says what has happened since `found`."""
+        baseline, interruption = self._baseline, self._interruption
+        story = "; ".join((*self._story[: 1 if later else None], f"over {format_ns(self.options.within)} later"))
+        blamed = sent if sent == interruption.sent else interruption.write or sent
+        for damage in DamageReport(baseline, found, interruption, blamed).damages():
+            write = baseline.plan.write_at(damage.request) or damage.request
+            self._verdicts.add_damage(
+                damage, self.requests[damage.request - 1].name, self.requests[write - 1].name, story, later
+            )
+            if damage.kind == "external":
+                advice = tuple(line for effect in damage.places for line in self._effects.advice(effect))
+                self._world.record_event(self._node, Advised(NO_DOUBLE_EFFECT, advice))
+        raise Finished

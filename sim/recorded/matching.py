@@ -11,6 +11,7 @@ The last two are known by the names of their columns, so each run names the colu
 """
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -24,8 +25,9 @@ from sim.recorded.variation import TIME, Projection, Row
 
 _BOOKKEEPING = re.compile(
     r"\b(attempts?|tries|retry|retries|deliveries|failures|errors?|lock|locked|lease|leased|claim|claimed|worker"
-    r"|heartbeat|duration|elapsed|latency|took|(retry|attempt|fail) ?count|lasterror)\b"
+    r"|heartbeat|(retry|attempt|fail) ?count|lasterror)\b"
 )
+_DURATION = re.compile(r"\b(duration|elapsed|latency|took)\b")
 _TIME_OF_RETRY = re.compile(r"updat|modif|next|last|schedul|expir|fail|until|visible|available")
 _REVISION = re.compile(r"\b(version|revision|rev|etag|generation|v)\b")
 _SEQUENCE = re.compile(r"\b(ids?|seq|sequence|serial|nextval)\b")
@@ -53,7 +55,9 @@ class Gap(NamedTuple):
 class RowMatcher:
     """Matches `found` with the state after `done` requests. `write` is the interrupted write."""
 
-    def __init__(self, baseline: Baseline, found: Projection, write: int, done: int) -> None:
+    def __init__(
+        self, baseline: Baseline, found: Projection, write: int, done: int, *, has_logged_in_again: bool
+    ) -> None:
         self._baseline = baseline
         self._write = write
         self._done = done
@@ -66,10 +70,21 @@ class RowMatcher:
             if rows != expected[part]
         ]
         self._failure_records = sum(is_marked_as_failed(gap, expected) for gap in self._unequal)
+        logins = baseline.logins(max(write, done)) if has_logged_in_again else []
+        self._login_columns = {
+            column for login in logins for part in baseline.changed_at(login) for column in self._updated(part, login)
+        }
         self.moved_ids: set[_Move] = set()
         self.accepted: dict[str, None] = {}
         """The columns in which bookkeeping or a revision differs."""
         self.has_raised_revision = False
+
+    def _updated(self, part: Part, write: int) -> set[str]:
+        """Return the columns that a write changes in rows which exist before it."""
+        before, after = (self._baseline.projections[done][part] for done in (max(write - 1, 0), write))
+        replaced = Counter(cell for row in before.elements() for cell in row)
+        replaced -= Counter(cell for row in after.elements() for cell in row)
+        return {column for column, _ in replaced} if before.total() <= after.total() else set()
 
     def learn_ids(self, replies: Mapping[int, Values], effects: Sequence[PartnerEffect]) -> None:
         """Find the ids that have moved: in the keys of new rows, in the service's replies, and in those of partners."""
@@ -128,34 +143,43 @@ class RowMatcher:
         return Gap(gap.part, missing, surplus)
 
     def _is_pair(self, part: Part, row: Row, usual: Row) -> bool:
-        """If a row is still as before the write, the write is missing, whatever the names of its columns."""
-        if self._done >= self._write and row in self._earlier[part] and row not in self._expected[part]:
+        """A row that is exactly as on the other side of the write is no pair, whatever the names of its columns."""
+        cells = [cell for cell in _differing(row, usual) if not self._is_moved(part, *cell)]
+        is_after = self._done >= self._write
+        other_side = self._earlier if is_after else self._baseline.projections[self._write]
+        is_counter = not is_after and all(
+            _TOTAL.search(_words_of(cell[0])) or _is_sequence(part, cell[0]) for cell in cells
+        )
+        if row in other_side[part] and row not in self._expected[part] and not is_counter:
             return False
-        cells = [cell for cell in _differing(row, usual) if not self._is_moved(*cell[1:])]
         if not all(self._is_harmless(part, *cell) for cell in cells):
             return False
         self.has_raised_revision |= any(_REVISION.search(_words_of(column)) for column, _, _ in cells)
         self.accepted |= dict.fromkeys(f"{part}.{column}" for column, _, _ in cells)
         return True
 
-    def _is_moved(self, text: str, usual: str) -> bool:
-        moves = _moves(text, usual)
-        return bool(moves) and self.moved_ids.issuperset(moves or ())
+    def _is_moved(self, part: Part, column: str, text: str, usual: str) -> bool:
+        """In a new database, a count that is doubled has the same numbers as an id that has moved."""
+        if not (moves := _moves(text, usual)) or not self.moved_ids.issuperset(moves):
+            return False
+        is_count = _TOTAL.search(_words_of(column)) or column in self._updated(part, self._write)
+        return is_named_like_id(column) or not (text.isdigit() and is_count)
 
     def _is_harmless(self, part: Part, column: str, text: str, usual: str) -> bool:
         is_only_value = part.kind == "table" and column == "value"  # of a key in Redis
         words = _words_of(part.short_name if is_only_value else column)
-        if _BOOKKEEPING.search(words) or (TIME in (text, usual) and _TIME_OF_RETRY.search(words)):
+        if column in self._login_columns or (TIME in (text, usual) and _TIME_OF_RETRY.search(words)):
             return True
+        if _BOOKKEEPING.search(words) or (_DURATION.search(words) and text[:1].isdigit() and usual[:1].isdigit()):
+            return self._updated(part, self._write) != {column}
         if not (moves := _moves(text, usual)):
             return False
         if _REVISION.search(words):
             return self._may_raise_revision(part, column)
         if part.kind == "read":
             return bool(_TOTAL.search(words)) and 0 < moves[0][0] - moves[0][1] <= self._failure_records
-        is_sequence = bool(_SEQUENCE.search(words)) and (is_only_value or bool(_COUNTER.search(words)))
-        may_be_sequence = _COUNTER.search(words) or _SEQUENCE.search(_words_of(part.short_name))
-        return part.kind == "table" and (is_sequence or bool(may_be_sequence and self.moved_ids))
+        may_be_sequence = _COUNTER.search(words) or re.search("seq|counter", part.short_name)
+        return _is_sequence(part, column) or bool(part.kind == "table" and may_be_sequence and self.moved_ids)
 
     def _may_raise_revision(self, part: Part, column: str) -> bool:
         """If the number is all that the write changes in a row, it is the data itself."""
@@ -187,6 +211,15 @@ def is_bookkeeping_table(part: Part) -> bool:
     """Whether it is a key such as `orders:next_id` or `lock:order:*`."""
     words = _words_of(part.short_name)
     return ":" in part.name and bool(_BOOKKEEPING.search(words) or _SEQUENCE.search(words))
+
+
+def _is_sequence(part: Part, column: str) -> bool:
+    """Whether it is a key such as `orders:id`, or a column such as `next_id`."""
+    if part.kind != "table":
+        return False
+    if column == "value":
+        return bool(_SEQUENCE.search(_words_of(part.short_name)))
+    return bool(_SEQUENCE.search(_words_of(column)) and _COUNTER.search(_words_of(column)))
 
 
 def _differing(row: Row, usual: Row) -> Iterator[tuple[str, str, str]]:

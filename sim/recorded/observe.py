@@ -7,9 +7,9 @@ from dataclasses import dataclass, field, replace
 
 from sim.recorded.driver import CannotReplay, Procedure
 from sim.recorded.logins import StoreDetector, ignore_entry_of
-from sim.recorded.plan import ReplayPlan, may_only_read
+from sim.recorded.plan import ReplayPlan, is_named_like_login, may_only_read
 from sim.recorded.replay import Replay
-from sim.recorded.session import Values
+from sim.recorded.session import Values, is_cookie
 from sim.recorded.state import Answer, State
 from sim.recorded.stores import UnreadableServer
 from sim.scenario.schema import Scenario
@@ -34,6 +34,8 @@ class Observation:
     """What the last write gets if it is sent again. It is 0 if that has a further effect on an external system."""
     deviation: int = 0
     """The first request whose status is not as at the pace of a judged run. The run ends there."""
+    is_denied: bool = False
+    """Whether that is because its session has ended."""
     problem: str = ""
     """Why the run could not be completed."""
 
@@ -125,6 +127,9 @@ class FinalStateObserver(Observer):
         plan.set_reads(self.requests, reads)
         streams = [number for number in endless if self.requests[number - 1].is_safe]
         plan.writes = [number for number in numbers if number not in reads and number not in streams]
+        cookies = {number for number, values in seen.values.items() if any(map(is_cookie, values))}
+        named = (number for number in plan.writes if is_named_like_login(self.requests[number - 1]))
+        plan.logins = [number for number in named if number in cookies | self._session.credentials]
         if plan.writes:
             effects = len(self._effects.so_far(()))
             answer = yield from self._send(plan.writes[-1])
@@ -179,11 +184,15 @@ class EveryStateObserver(Observer):
             answer = yield from self._send_next()
             is_write = number in self._plan.writes
             # A read may rightly wait for background work in the brisk run.
-            if answer.status != usual.status and (is_write or (usual.status < 300 <= answer.status)):
-                seen.deviation = number
+            has_other_status = answer.status != usual.status and (is_write or usual.status < 300 <= answer.status)
+            if has_other_status or answer.is_denied_unlike(usual):
+                seen.deviation, seen.is_denied = number, answer.is_denied_unlike(usual)
                 return
             yield self._wait_ns if is_write else self.options.every
             seen.states.append((yield from self._state(self._looks)) if is_write else seen.states[-1])
+            if self._plan.wait_ns > self.options.quiet and self._has_session_ended():
+                seen.deviation, seen.is_denied = number, True
+                return
         yield from self._send_get()
         yield self._wait_ns
         seen.idle = yield from self._state(looks=1)
@@ -192,3 +201,9 @@ class EveryStateObserver(Observer):
                 node.crash_self()
         yield self._scenario.machines.restart + self.options.quiet
         seen.restarted = yield from self._state(looks=2)
+
+    def _has_session_ended(self) -> bool:
+        """Whether a read is denied that the last look and the brisk run could send."""
+        before, now, final = (state.answers for state in (*self.observation.states[-2:], self._brisk.states[-1]))
+        names = now.keys() & before.keys() & final.keys()
+        return any(all(now[name].is_denied_unlike(other[name]) for other in (before, final)) for name in names)

@@ -34,6 +34,8 @@ class ReplayPlan:
     writes: list[int] = field(default_factory=list)
     needs: dict[int, set[Source]] = field(default_factory=dict)
     """For each request, the values of earlier replies that it uses."""
+    logins: list[int] = field(default_factory=list)
+    """The writes that a client repeats if its session has ended."""
     is_hurried: bool = False
     """Whether the recording fails with longer pauses, as when a reservation expires."""
 
@@ -59,13 +61,17 @@ class ReplayPlan:
             self.reads.append(Read(name, tuple(occurrences)))
 
 
+def request_name_of(read: str) -> str:
+    return read.partition(" (request ")[0]
+
+
 def may_only_read(request: Request) -> bool:
     """A POST such as a search must also be seen to change nothing."""
     path = urlsplit(request.url).path
     if request.is_safe:
         return not _LOGOUT.search(path)
     is_query = is_harmless(request) or (request.method == "POST" and _READING_PATH.search(path))
-    return bool(is_query) and not is_login(request) and "model" not in _message_of(request).why_harmless
+    return bool(is_query) and not is_named_like_login(request) and "model" not in _message_of(request).why_harmless
 
 
 def is_harmless(request: Request) -> bool:
@@ -73,7 +79,7 @@ def is_harmless(request: Request) -> bool:
     return request.is_safe or bool(_message_of(request).why_harmless)
 
 
-def is_login(request: Request) -> bool:
+def is_named_like_login(request: Request) -> bool:
     last = urlsplit(request.url).path.rstrip("/").rpartition("/")[2]
     return request.method == "POST" and bool(_LOGIN.search(last)) and not re.search(r"(?i)authori?[sz]|authors?$", last)
 

@@ -18,6 +18,7 @@ from sim.recorded.stores import StoreReader
 from sim.scenario.deployment import client_names, server_names
 from sim.scenario.roles import roles_of
 from sim.scenario.schema import RequestsEntry, Scenario, WorkloadEntry
+from sim.wire.names import path_pattern
 from sim.world.units import MS, SECOND
 from sim.world.world import World
 
@@ -138,22 +139,26 @@ class Replay(ABC):
         log = self._world.operations
         row = log.open(self._node.name, self.requests[number - 1].name, None, None)
         replies: list[Reply] = []
-        own_reply = None
+        own_reply, location, is_own = None, "", not self.requests[number - 1].is_safe
         while request is not None:
-            reply, error, _ = yield from self._exchange(request)
-            if reply is None:
+            answer = yield from self._exchange(request)
+            if (reply := answer.reply) is None:
                 log.close(row, "unknown")
                 session.learn(number, *replies)
-                return Answer(None, error, own_reply if request.is_safe else None)
+                return Answer(None, answer.error, None if is_own else own_reply, location)
             replies.append(reply)
-            own_reply = own_reply if request.is_safe else reply
+            own_reply = reply if is_own else own_reply
+            is_own &= reply.status in (307, 308)
+            if 300 <= reply.status < 400:
+                location = path_pattern(reply.header("location"))
             session.keep_cookies(reply)
             following = self._redirected(request, reply) if len(replies) <= _REDIRECTS_MAX else None
-            request = following and session.with_cookies(following)
+            is_same_host = following is not None and _is_same_host(request.url, following.url)
+            request = session.with_cookies(following) if following is not None and is_same_host else following
         status = replies[-1].status
         log.close(row, "ok" if status < 400 else "fail" if status < 500 else "unknown", status)
         session.learn(number, *replies)
-        return Answer(replies[-1], own_reply=own_reply)
+        return Answer(replies[-1], "", own_reply, location)
 
     def _redirected(self, request: Request, reply: Reply) -> Request | None:
         """Follow RFC 9110, section 15.4. A redirect that leaves the simulation or asks for TLS is the final reply."""
@@ -162,13 +167,13 @@ class Replay(ABC):
             return None
         try:
             old, new = urlsplit(request.url), urlsplit(url := urljoin(request.url, location))
-            is_same_host = new.hostname == old.hostname or new.hostname in LOCAL_HOSTS
+            is_same_host = _is_same_host(request.url, url)
             _ = new.port
         except ValueError:
             return None
         if new.scheme not in (old.scheme, "http") or not (is_same_host or self._system_named(new.hostname)):
             return None
-        dropped = [] if is_same_host else ["authorization", "host"]
+        dropped = [] if is_same_host else ["authorization", "cookie", "host"]
         if reply.status == 303 or (reply.status in (301, 302) and request.method == "POST"):
             keeps_method = request.redirects == "follow-with-method" or request.is_safe
             request = replace(request, method=request.method if keeps_method else "GET", body="")
@@ -190,3 +195,7 @@ class Replay(ABC):
             return Answer(None, failure)
         status, reply_headers, content, is_open = result
         return Answer(Reply(status, reply_headers, content.decode(errors="surrogateescape"), is_open))
+
+
+def _is_same_host(url: str, location: str) -> bool:
+    return urlsplit(location).hostname in (urlsplit(url).hostname, *LOCAL_HOSTS)

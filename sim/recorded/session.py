@@ -67,6 +67,8 @@ class Session:
         """By the number of the request."""
         self.sources: dict[int, set[Source]] = {}
         """By its number, what each prepared request has used."""
+        self.credentials: set[int] = set()
+        """The requests whose replies have given a value for a header."""
         self._usual: Mapping[int, Values] = {}
         self._cookies: dict[str, str | None] = {}
         self._scopes = [_Scope()]  # after each number of requests, as far as they have been needed
@@ -110,6 +112,7 @@ class Session:
         headers = [(key, filler.filled(value)) for key, value in request.headers if key.lower() not in _NOT_REPLAYED]
         written = (filler.filled(value) for key, value in request.headers if key.lower() == "cookie")
         headers += [("Cookie", value) for value in written]
+        self.credentials.update(source.number for source in filler.sources)
         url, body = filler.filled(request.url, has_ids=True), filler.filled(request.body, has_ids=True)
         self.sources[number] = filler.sources
         return self.with_cookies(replace(request, url=url, headers=tuple(headers), body=body))
@@ -233,6 +236,10 @@ class _Filler:
             low, high = int(numbers[1] or 0), int(numbers[2] or 1000)
             return str(low + int.from_bytes(digest) % max(1, high - low))
         raise MissingValue(f"{self._request.place}: expected $uuid, $guid or $randomInt, found {name!r}")
+
+
+def is_cookie(path: str) -> bool:
+    return path.startswith("cookie:")
 
 
 def json_of(reply: Reply) -> object:

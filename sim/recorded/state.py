@@ -3,6 +3,7 @@
 All three have the form of tables, so that one comparison serves them all.
 """
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -14,6 +15,8 @@ from sim.recorded.effects import PartnerEffect
 from sim.recorded.files import Reply
 from sim.stores.contents import Contents
 
+_LOGIN_PAGE = re.compile(r"(?i)log[-_]?in|sign[-_]?in|auth|session|^/$")
+
 
 class Answer(NamedTuple):
     """What the client got for one request. `error` says why there is no final reply."""
@@ -22,6 +25,8 @@ class Answer(NamedTuple):
     error: str = ""
     own_reply: Reply | None = None
     """For a write, the reply to the write itself, and not to the GET that follows a redirect."""
+    location: str = ""
+    """The path of the last redirect, without its ids."""
 
     @property
     def outcome(self) -> Reply | None:
@@ -37,10 +42,11 @@ class Answer(NamedTuple):
     def is_server_error(self) -> bool:
         return not 0 < self.status < 500
 
-    @property
-    def is_denied(self) -> bool:
-        """Whether it may ask for a login."""
-        return self.status in (302, 303, 401, 403)
+    def is_denied_unlike(self, usual: "Answer") -> bool:
+        """Whether it may ask for a new login, or for a new token of a form."""
+        if self.location != usual.location and _LOGIN_PAGE.search(self.location):
+            return True
+        return self.status in (401, 403, 419) and self.status != usual.status
 
     def __str__(self) -> str:
         return f"status {self.status}" if self.status else self.error

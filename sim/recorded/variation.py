@@ -3,7 +3,7 @@
 The runs have different seeds and paces. A part whose number of rows varies is left out. Each other column gets the most
 exact of these views under which it does not vary:
 
-1. its text, with a placeholder for each time that the recorded requests do not contain;
+1. its text, with a placeholder for each time, unless the recorded requests contain it or move it to a fixed date;
 2. its text without the words that vary, such as a random id within a sentence;
 3. whether it is empty.
 
@@ -15,6 +15,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache
+from itertools import pairwise
 
 from sim.recorded.state import Part, Parts, State
 from sim.stores.contents import NULL, ROWS_MAX
@@ -63,7 +64,7 @@ class Variation:
             name
             for first, second in same
             for name in first.answers.keys() & second.answers.keys()
-            if first.answers[name].status != second.answers[name].status
+            if first.answers[name].status != second.answers[name].status and not _is_denied(first, second, name)
         }
         """The reads whose status varies."""
         for part in sorted({part for states in runs for state in states for part in state.parts}):
@@ -90,7 +91,11 @@ class Variation:
                 for pair, history in zip(restarts, histories, strict=False)
                 if len(pair[0]) == len(pair[1]) and self._changes_only_unwritten(column, pair, history)
             ]
-            view = self._view_of([(_cells(first, column), _cells(second, column)) for first, second in pairs])
+            cells = [(_cells(first, column), _cells(second, column)) for first, second in pairs]
+            if _is_replaced(column, histories[0]) and all(Counter(first) == Counter(second) for first, second in cells):
+                self._views[part][column] = str
+                continue
+            view = self._view_of(cells)
             if view is not None:
                 self._views[part][column] = view
             if view is not self._without_times or any(TIME in view(cell) for cell in _cells(rows, column)):
@@ -146,6 +151,12 @@ def _shows(state: State, part: Part) -> bool:
     return part.kind != "read" or part.name in state.answers
 
 
+def _is_denied(first: State, second: State, read: str) -> bool:
+    """A session may end during a wait or a restart."""
+    answers = first.answers[read], second.answers[read]
+    return answers[0].is_denied_unlike(answers[1]) or answers[1].is_denied_unlike(answers[0])
+
+
 def _rows_in(pairs: Iterable[tuple[State, State]], part: Part) -> _Pairs:
     """A read that only one of the two states could send, or that has another status there, says nothing."""
     return [
@@ -153,7 +164,14 @@ def _rows_in(pairs: Iterable[tuple[State, State]], part: Part) -> _Pairs:
         for first, second in pairs
         if _shows(first, part) and _shows(second, part)
         if part.kind != "read" or first.answers[part.name].status == second.answers[part.name].status
+        if part.kind != "read" or not _is_denied(first, second, part.name)
     ]
+
+
+def _is_replaced(column: str, history: Sequence[_Rows]) -> bool:
+    """Whether a request replaces one time with another in the same rows, as when it extends a subscription."""
+    times = [Counter(filter(_TIME.search, _cells(rows, column))) for rows in history]
+    return any(before != after and before.total() == after.total() for before, after in pairwise(times))
 
 
 def _cells(rows: _Rows, column: str) -> list[str]:

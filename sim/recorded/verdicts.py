@@ -2,13 +2,17 @@
 
 from collections.abc import Callable, Iterator, Sequence
 
+from sim.recorded.baseline import Baseline
 from sim.recorded.client import RequestsJudged
-from sim.recorded.coverage import excerpt_of
+from sim.recorded.comparison import Comparison
+from sim.recorded.coverage import excerpt_of, judges_of
 from sim.recorded.damage import Damage
 from sim.recorded.driver import TIMED_OUT
+from sim.recorded.logins import is_ignored
 from sim.recorded.state import Answer
 from sim.scenario.deployment import REQUEST_CHECKS
-from sim.world.units import format_ns
+from sim.scenario.schema import RequestsEntry
+from sim.world.units import format_count, format_ns
 
 ALL_OR_NOTHING, NO_DOUBLE_EFFECT, ENDS, HEALTHY = REQUEST_CHECKS
 
@@ -62,6 +66,31 @@ class Verdicts:
 
     def add_healthy(self) -> None:
         self.add(HEALTHY, "pass", "no request got a 5xx while all systems were ready")
+
+    def add_agreement(self, baseline: Baseline, match: Comparison, options: RequestsEntry, *, reads: int) -> None:
+        """A state agrees with a fault-free one. That is a pass only if something has been compared."""
+        for system, why in baseline.plan.stores.unreadable.items():
+            if not is_ignored(system, options):
+                self.add(ALL_OR_NOTHING, "unknown", why)
+                self.add(NO_DOUBLE_EFFECT, "unknown", why)
+        changed = baseline.changed_by(match.last)
+        counts = {
+            "read": reads,
+            "table": sum(part.kind == "table" for part in changed),
+            "file": len(baseline.files.changed_by(match.last)),
+            "external effect": sum(part.kind == "effect" for part in changed),
+        }
+        if compared := [format_count(count, noun) for noun, count in counts.items() if count]:
+            self.add(ALL_OR_NOTHING, "pass", f"{', '.join(compared)} as without faults")
+        self.add(ALL_OR_NOTHING, "idle", "the requests so far change nothing that can be compared")
+        for name in match.unconfirmed:
+            why = "an attempt that was never answered may have taken effect too; send a key"
+            self.add(NO_DOUBLE_EFFECT, "unknown", f"{name} arrived again without an idempotency key, and {why}")
+        if any(judges_of(baseline, write) for write in baseline.plan.writes if write <= match.last):
+            self.add(NO_DOUBLE_EFFECT, "pass", "no effect occurred more often than without faults")
+        self.add(NO_DOUBLE_EFFECT, "idle", "the requests have no effect that can be counted")
+        if reads:
+            self.add_healthy()
 
     def add_damage(self, damage: Damage, blamed: str, write: str, story: str, later: Sequence[str] = ()) -> None:
         """`blamed` may be a read that was sent during the background work of `write`. Old `known` entries name it."""

@@ -50,7 +50,9 @@ def _send(
         connection.request(method, target, body or None, encoded)
         link = connection.sock
         response = connection.getresponse()
-        is_stream = response.getheader("Content-Type", "").startswith("text/event-stream") and response.length is None
+        media_type = response.getheader("Content-Type", "").lower()
+        is_feed = method == "GET" and ("ndjson" in media_type or "jsonl" in media_type)
+        is_stream = response.length is None and (is_feed or media_type.startswith("text/event-stream"))
         if is_stream:
             link.settimeout(stream_s)
         content, is_open = _read_body(response, time.monotonic() + stream_s if is_stream else None)

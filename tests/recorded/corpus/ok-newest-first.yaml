@@ -1,0 +1,8 @@
+version: 3
+name: ok-newest-first
+duration: 10s
+jobs_start: boot
+systems:
+  pause: {model: program, role: job, parameters: {main: "kit:pause"}}
+  web: {model: program, role: service, parameters: {main: ok_newest_first, environment: {HOST: 0.0.0.0}}}
+workload: {system: web, requests: ok-newest-first.sh}
