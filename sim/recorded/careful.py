@@ -1,6 +1,7 @@
 """The client after the recovery: it waits for locks and caches to expire, logs in again, and looks at the state."""
 
 from collections.abc import Callable, Sequence
+from typing import NoReturn
 
 from sim.recorded.baseline import Baseline
 from sim.recorded.comparison import Comparison, Interruption
@@ -47,17 +48,19 @@ class CarefulClient(Replay):
         return answer
 
     def _send_until(self, number: int, is_accepted: Callable[[Answer], bool]) -> Procedure[Answer]:
-        """Send a request until its answer is accepted, or `within` has passed. A lasting 5xx fails."""
+        """Send a request until its answer is accepted, or `within` has passed."""
         name, patience = self.requests[number - 1].name, Patience(self._world, self.options.within)
         answer = first = yield from self._send_checked(number)
         while not (is_accepted(answer) or patience.is_over):
             yield patience.pause_ns()
             answer = yield from self._send_checked(number)
-        if answer.is_server_error:
-            self._verdicts.add_server_error(name, answer, f"it still did after {format_ns(self.options.within)}")
-            raise Finished
-        self._judge_recovery(name, first, patience)
+        if not answer.is_server_error:
+            self._judge_recovery(name, first, patience)
         return answer
+
+    def _fail_health(self, name: str, answer: Answer) -> NoReturn:
+        self._verdicts.add_server_error(name, answer, f"it still did after {format_ns(self.options.within)}")
+        raise Finished
 
     def _require_end(self, name: str, answer: Answer) -> None:
         self._verdicts.add_answer(name, answer)

@@ -78,7 +78,8 @@ class ExternalEffects:
             is_change = request.method in ("PUT", "DELETE") and (is_gone or may_be_carried_out(request))
             is_other = id(request) in counted or request.system in stores
             if is_change and not is_other and not matches(request, self._rules_of(request).reads):
-                latest[request.system, request.target] = request
+                has_id = "*" in request.message.name  # otherwise the query may name the resource
+                latest[request.system, request.path if has_id else request.target] = request
         found = [self._described(effect, is_certain=effect.is_certain) for effect in effects]
         found += (self._described(Effect([last], None), is_certain=bool(last.status)) for last in latest.values())
         return sorted(found, key=lambda effect: effect.at_ns)

@@ -238,7 +238,9 @@ class Judge(CarefulClient):
         while not baseline.is_accepted(number, answer):
             self._lost_reply = number
             now = yield from self._assess(number, may_be_absent=True)
-            if now.match is now.after and not answer.is_server_error:
+            if now.match is now.after and (
+                not answer.is_server_error or self._may_be_error_of_repetition(number, answer)
+            ):
                 break
             if patience.is_over:
                 self._fail_to_complete(number, answer, first, now)
@@ -251,22 +253,35 @@ class Judge(CarefulClient):
         subject = "the retry" if number == self._interruption.write else f"then {name}"
         self._story = [*self._story[:2], f"{subject} got {answer}"]
 
+    def _may_be_error_of_repetition(self, number: int, answer: Answer) -> bool:
+        """Some services answer 500 if a resource already exists. The later writes show whether such a service works."""
+        baseline = self._baseline
+        is_last = number == baseline.plan.writes[-1]
+        return answer.status == 500 and (not is_last or baseline.brisk.repeated_status == answer.status)
+
     def _fail_to_complete(self, number: int, answer: Answer, first: Assessment, now: Assessment) -> None:
         write, name = self._interruption.write, self.requests[number - 1].name
         what = "the retry" if number == write else name
         still = f"{what} still got {answer} after {format_ns(self.options.within)}"
+        later = [": ".join((still, *excerpt_of(answer.outcome)))]
         if first.has_damage and number == write:
-            self._fail(first, write, later=[still])
+            self._fail(first, write, later)
         if answer.is_server_error:
             self._verdicts.add_server_error(name, answer, still)
         elif excuse := self._excuse_for_refusal(number, answer, now):
             note(self._world, "refusal", f"{still}, which fails no check, because {excuse}", is_of_fault=True)
+        elif number == write and first.match and self._has_left_rows(first.match) and not first.after.has_no_damage:
+            self._fail(first, write, later)
         else:
             left = [str(gap.part) for gap in (first.match.leftovers if first.match else ())]
             left += first.match.surplus_files if first.match else ()
             lines = [f"{self._story[0]}; {still}", *([f"left behind: {some_of(left)}"] if left else [])]
             self._verdicts.add_refusal(self.requests[(write or number) - 1].name, name, answer, lines)
         raise Finished
+
+    def _has_left_rows(self, before: Comparison) -> bool:
+        changed = self._baseline.changed_at(self._interruption.write)
+        return before.done < self._interruption.write and any(gap.part in changed for gap in before.leftovers)
 
     def _excuse_for_refusal(self, number: int, answer: Answer, now: Assessment) -> str:
         before = now.before or now.after
@@ -281,20 +296,33 @@ class Judge(CarefulClient):
 
     def _probe(self, write: int) -> Procedure[None]:
         """No write has been sent since the recovery. See whether one still works, without judging what it leaves."""
-        usual = self._baseline.brisk.repeated_status
-        if not self._lost_reply and 0 < usual < 400:
-            answer = yield from self._send_until(write, lambda answer: 0 < answer.status < 400)
-            if answer.status >= 400 and not answer.is_server_error and self._is_repeatable(write):
-                name = self.requests[write - 1].name
-                still = f"the same request still got {answer} after {format_ns(self.options.within)}"
-                self._verdicts.add_refusal(name, name, answer, [f"{self._story[0]}; {still}"])
+        name = self.requests[write - 1].name
+        if self._lost_reply or not 0 < self._baseline.brisk.repeated_status < 400:
+            return
+        answer = yield from self._send_until(write, lambda answer: 0 < answer.status < 400)
+        if answer.is_server_error:
+            self._fail_health(name, answer)
+        if answer.status >= 400 and self._is_repeatable(write):
+            still = f"the same request still got {answer} after {format_ns(self.options.within)}"
+            self._verdicts.add_refusal(name, name, answer, [f"{self._story[0]}; {still}"])
 
     def _judge_only_health(self) -> Procedure[None]:
+        """The client has repeated a request, so the state is not known. Go on for as long as requests succeed."""
         for check in (ALL_OR_NOTHING, NO_DOUBLE_EFFECT):
             self._verdicts.add(check, "idle", "a request was repeated without regard to its effects")
-        for number in range(self._interruption.sent, len(self.requests) + 1) if self._can_send else ():
-            if self._session.has(self._baseline.plan.needs[number]):
-                yield from self._send_until(number, lambda answer: not answer.is_server_error)
+        plan, sent = self._baseline.plan, self._interruption.sent
+        for number in range(sent, len(self.requests) + 1):
+            if not (self._can_send and self._session.has(plan.needs[number])):
+                return
+            answer = yield from self._send_until(number, lambda answer: not answer.is_server_error)
+            if answer.status == 500 and number == sent == self._interruption.write:
+                now = yield from self._assess(sent, may_be_absent=True)
+                if now.before is not None and not (now.before.has_no_damage or now.failed_reads):
+                    return  # an attempt has taken effect, and the error may only say so
+            if answer.is_server_error:
+                self._fail_health(self.requests[number - 1].name, answer)
+            if not self._baseline.is_accepted(number, answer):
+                return
 
     # Verdicts on a state.
 
@@ -307,9 +335,7 @@ class Judge(CarefulClient):
         self._note_tolerated(match)
         if found.match is None:
             name = found.failed_reads[0]
-            still = f"it still did after {format_ns(self.options.within)}"
-            self._verdicts.add_server_error(request_name_of(name), found.state.answers[name], still)
-            raise Finished
+            self._fail_health(request_name_of(name), found.state.answers[name])
 
     def _note_tolerated(self, match: Comparison) -> None:
         for name in match.reported_as_failed:

@@ -13,6 +13,7 @@ The last two are known by the names of their columns, so each run names the colu
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
 from typing import NamedTuple
 
 from sim.recorded.baseline import Baseline, is_named_like_id
@@ -28,7 +29,7 @@ _BOOKKEEPING = re.compile(
     r"|heartbeat|(retry|attempt|fail) ?count|lasterror)\b"
 )
 _DURATION = re.compile(r"\b(duration|elapsed|latency|took)\b")
-_TIME_OF_RETRY = re.compile(r"updat|modif|next|last|schedul|expir|fail|until|visible|available")
+_TIME_OF_ACTIVITY = re.compile(r"seen|access|updat|modif|next|last|schedul|expir|fail|until|visible|available")
 _REVISION = re.compile(r"\b(version|revision|rev|etag|generation|v)\b")
 _SEQUENCE = re.compile(r"\b(ids?|seq|sequence|serial|nextval)\b")
 _COUNTER = re.compile(r"\b(next|last|counter)\b")
@@ -39,6 +40,7 @@ _FAILED = re.compile(
 )
 _NUMBER = re.compile(r"(\d{1,18})")
 _PAIRED_ROWS_MAX = 300
+_REPLIES_MAX = 20
 
 _Move = tuple[int, int]
 """An id after the fault, and the same id without faults."""
@@ -98,7 +100,7 @@ class RowMatcher:
         usual_effects = self._baseline.states[self._done].effects
         for name in {effect.name for effect in usual_effects}:
             own, others = ([effect for effect in side if effect.name == name] for side in (effects, usual_effects))
-            for effect, other in zip(own, others, strict=False):
+            for effect, other in product(own[-_REPLIES_MAX:], others[-_REPLIES_MAX:]):
                 for (_, text), (_, usual_text) in zip(effect.reply, other.reply, strict=False):
                     self.moved_ids.update(_moves(text, usual_text) or ())
 
@@ -147,10 +149,8 @@ class RowMatcher:
         cells = [cell for cell in _differing(row, usual) if not self._is_moved(part, *cell)]
         is_after = self._done >= self._write
         other_side = self._earlier if is_after else self._baseline.projections[self._write]
-        is_counter = not is_after and all(
-            _TOTAL.search(_words_of(cell[0])) or _is_sequence(part, cell[0]) for cell in cells
-        )
-        if row in other_side[part] and row not in self._expected[part] and not is_counter:
+        is_unchanged = row in other_side[part] and row not in self._expected[part]
+        if is_unchanged and (is_after or not all(_may_precede_write(part, *cell) for cell in cells)):
             return False
         if not all(self._is_harmless(part, *cell) for cell in cells):
             return False
@@ -168,7 +168,7 @@ class RowMatcher:
     def _is_harmless(self, part: Part, column: str, text: str, usual: str) -> bool:
         is_only_value = part.kind == "table" and column == "value"  # of a key in Redis
         words = _words_of(part.short_name if is_only_value else column)
-        if column in self._login_columns or (TIME in (text, usual) and _TIME_OF_RETRY.search(words)):
+        if column in self._login_columns or _is_time_of_activity(column, text, usual):
             return True
         if _BOOKKEEPING.search(words) or (_DURATION.search(words) and text[:1].isdigit() and usual[:1].isdigit()):
             return self._updated(part, self._write) != {column}
@@ -211,6 +211,16 @@ def is_bookkeeping_table(part: Part) -> bool:
     """Whether it is a key such as `orders:next_id` or `lock:order:*`."""
     words = _words_of(part.short_name)
     return ":" in part.name and bool(_BOOKKEEPING.search(words) or _SEQUENCE.search(words))
+
+
+def _may_precede_write(part: Part, column: str, text: str, usual: str) -> bool:
+    """Whether a request that fails may rightly leave this change, as it does the time of the last login."""
+    is_counter = bool(_TOTAL.search(_words_of(column))) or _is_sequence(part, column)
+    return is_counter or _is_time_of_activity(column, text, usual)
+
+
+def _is_time_of_activity(column: str, text: str, usual: str) -> bool:
+    return TIME in (text, usual) and bool(_TIME_OF_ACTIVITY.search(_words_of(column)))
 
 
 def _is_sequence(part: Part, column: str) -> bool:

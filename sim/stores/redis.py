@@ -37,7 +37,10 @@ def _rows_of(server: Any, key: bytes) -> list[dict[str, str]]:
     if kind == "string":
         return [row_of({"value": server.get(key)})]
     if kind == "hash":
-        return [row_of(server.hgetall(key))]
+        fields = server.hgetall(key)
+        if all(without_ids(as_cell(name)) != as_cell(name) for name in fields):  # a table with ids as its keys
+            return [row_of({"id": name, "value": value}) for name, value in sorted(fields.items())]
+        return [row_of(fields)]
     readers: dict[str, Callable[[], Any]] = {
         "list": lambda: server.lrange(key, 0, ROWS_MAX),
         "set": lambda: sorted(server.smembers(key)),

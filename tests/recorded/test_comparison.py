@@ -121,6 +121,14 @@ def test_a_restart_may_change_only_what_no_request_has_written():
     assert kind_of(baseline, settings("open", 2)) == "lost"
 
 
+def test_a_request_that_fails_may_leave_the_time_of_the_last_login():
+    def logged_in(at, *orders):
+        return state(users=[{"last_login_at": at}], orders=list(orders))
+
+    baseline = baseline_of([logged_in(None), logged_in("2027-01-01 09:00", LAMP)])
+    assert kind_of(baseline, logged_in("2027-01-01 09:05"), is_acknowledged=False) is None
+
+
 def test_a_repeated_put_may_raise_a_revision():
     states = [state({"text": text, "version": version}) for text, version in (("a", 1), ("b", 2))]
     assert kind_of(baseline_of(states, method="PUT"), state({"text": "b", "version": 3})) is None

@@ -28,7 +28,7 @@ from sim.explore.steps.journal import Journal, version_of
 from sim.explore.steps.listing import BACKGROUND, START, Place, places_of, spread_out
 from sim.explore.steps.rehearsal import rehearse
 from sim.explore.steps.result import StepFinding, StepResult, StepTest, Tally
-from sim.explore.steps.trials import Call, Failure, Outcome, Trial, free_snapshots, run_trial
+from sim.explore.steps.trials import Call, Failure, Outcome, Remark, Trial, free_snapshots, run_trial
 from sim.explore.workers.pool import WorkerPool, open_pool
 from sim.explore.workers.worker import new_campaign
 from sim.scenario.deployment import (
@@ -48,6 +48,7 @@ from sim.world.units import MS, SECOND, format_count
 _RECOVERY_NS = 2 * SECOND
 """The time from the end of a fault to a second restart, and in which a second fault can come."""
 _SECOND_STEPS_MAX = 12
+_REMARKS_MAX = 8
 _SECOND_FAULTS = ("kill", "lost-reply", "power-cut")
 _LOW_PRIORITY, _SECOND_PRIORITY = 8, 20
 _DIVERGED = "a run from a snapshot diverged, so others may be wrong too; run this again with SEEDSTORM_SNAPSHOTS=0"
@@ -124,7 +125,7 @@ class _Campaign:
         self._first_call_ns = 0
         self._undecided: Counter[str] = Counter()
         self._examples: dict[str, str] = {}  # for each reason in `_undecided`
-        self._remarks: dict[str, str] = {}  # each with the first fault that has caused it
+        self._remarks: dict[Remark, str] = {}  # each with the first fault that has caused it
 
     def run(self, folder: Path, *, keeps_journal: bool) -> None:
         self._on_progress("running without faults")
@@ -355,10 +356,12 @@ class _Campaign:
         result = self.result
         if self._journal is not None and self._test.resumes:
             result.notes.append(f"{format_count(self._journal.reused, 'run')} taken from the earlier search")
+        notes: list[str] = []
         for remark, phrase in self._remarks.items():
-            is_warning = remark.startswith("warning: ")
-            text = remark.removeprefix("warning: ")
-            (result.warnings if is_warning else result.notes).append(f"if {phrase}: {text}")
+            (result.warnings if remark.is_warning else notes).append(f"if {phrase}: {remark.text}")
+        result.notes += notes[:_REMARKS_MAX]
+        if hidden := notes[_REMARKS_MAX:]:
+            result.notes.append(f"{format_count(len(hidden), 'further note')} of this kind")
         for reason, runs in self._undecided.items():
             result.undecided.append(f"{format_count(runs, 'run')} had no verdict: {self._examples[reason]}")
         if self._heap and not result.interrupted:

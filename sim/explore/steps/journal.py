@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 
 from sim.execution.identity import current_code_version, own_modules_of
-from sim.explore.steps.trials import Failure, Outcome, Trial
+from sim.explore.steps.trials import Failure, Outcome, Remark, Trial
 from sim.explore.sweeps.results import inputs_hash
 from sim.scenario.loader import LoadedScenario
 
@@ -34,7 +34,7 @@ class _Line(msgspec.Struct):
     fired: tuple[str, ...]
     fingerprint: str
     has_diverged: bool
-    remarks: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
 
 
 class Journal:

@@ -93,4 +93,4 @@ class StepResult(Findings[StepFinding]):
 
     def __repr__(self) -> str:
         lines = [f"{finding.sentence} ({finding.failure.detail})" for finding in self.findings]
-        return "\n  ".join([f"{self.name}: {self.verdict}", *lines, *self.undecided])
+        return "\n  ".join([f"{self.name}: {self.verdict}", *lines, *self.warnings, *self.undecided])

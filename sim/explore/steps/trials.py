@@ -44,6 +44,13 @@ class Failure(NamedTuple):
     variant: str = ""
 
 
+class Remark(NamedTuple):
+    """A warning or a note on what a fault has caused."""
+
+    text: str
+    is_warning: bool
+
+
 class Call(NamedTuple):
     """An operation of a client."""
 
@@ -81,8 +88,7 @@ class Outcome:
     has_diverged: bool = False
     """Whether a copy of this run had another fingerprint."""
     notes: tuple[str, ...] = ()
-    remarks: tuple[str, ...] = ()
-    """The warnings and notes on what a fault has caused."""
+    remarks: tuple[Remark, ...] = ()
     unjudged: str = ""
     """Why a recorded write cannot pass even without faults. The other writes can still fail."""
     host_files: tuple[str, ...] = ()
@@ -216,7 +222,10 @@ def _finish(running: Running, steps: Callable[[], list[Step]] | None) -> Outcome
         _failures(run), running.limit_message or _why_undecided(run), running.effective_faults(),
         run.fingerprint,
         notes=tuple(note for subject, note in run.warnings if not subject.startswith(_OF_FAULTS)),
-        remarks=tuple(note for subject, note in run.warnings if subject.startswith(_OF_FAULTS)),
+        remarks=tuple(
+            Remark(note.removeprefix("warning: "), is_warning=not subject.startswith(OF_FAULT))
+            for subject, note in run.warnings if subject.startswith(_OF_FAULTS)
+        ),
         unjudged=next((verdict.detail for verdict in run.checks if verdict.variant == UNJUDGED), ""),
     )  # fmt: skip
     if steps is None:
