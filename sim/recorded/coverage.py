@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from sim.recorded.baseline import Baseline
+from sim.recorded.file_baseline import folded
 from sim.recorded.files import Reply, Request
 from sim.recorded.logins import ignore_entry_of, is_ignored
 from sim.recorded.plan import is_harmless
@@ -29,7 +30,7 @@ def judges_of(baseline: Baseline, write: int) -> list[str]:
     evidence = {
         "reads": baseline.reads_that_see(write),
         "tables": [part.short_name for part in changed if part.kind == "table"],
-        "files": baseline.files.changed_at(write),
+        "files": folded(baseline.files.changed_at(write)),
         "external effects": [part.name for part in changed if part.kind == "effect"],
     }
     return [f"{kind} ({some_of(names)})" for kind, names in evidence.items() if names]
@@ -126,7 +127,7 @@ def _notes_on_stores(baseline: Baseline, options: RequestsEntry) -> Iterator[tup
         what = f"the files of {system} are not compared, except its SQLite databases" if has_tables else ""
         advice = f"if it serves one of {', '.join(SERVERS_BY_NAME)}, give its URL under `requests.stores`"
         yield f"store {system}", what or f"{system} is not compared; {advice}"
-    if groups := baseline.files.changed_by(len(baseline.requests)):
+    if groups := folded(baseline.files.changed_by(len(baseline.requests))):
         yield "files", f"files and objects compared: {some_of(groups)}"
     if groups := baseline.files.left_out:
         yield "other files", f"files not compared, because they are internal or vary without faults: {some_of(groups)}"

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from sim.recorded.baseline import Baseline
 from sim.recorded.comparison import Comparison, Interruption
+from sim.recorded.file_baseline import folded
 from sim.recorded.matching import Gap
 from sim.recorded.state import Part, State
 from sim.recorded.variation import SET, TIME, Row
@@ -109,8 +110,7 @@ class DamageReport:
         is_acknowledged = self._assessment.before is None
         if any(rows for part, rows in lost.items() if part.kind == "table"):
             return "lost", sent
-        changed = self._baseline.changed_at(sent)
-        evidence = changed if any(part.kind == "table" for part in changed) else list(found)
+        evidence = [part for part in self._baseline.changed_at(sent) if part.kind == "table"] or list(found)
         if is_acknowledged and all(found[part] == old[part] for part in evidence):
             return "lost", self._write or sent
         return "half-done", sent
@@ -122,7 +122,7 @@ class DamageReport:
         gaps = side.gaps + (side.leftovers if side is before else [])
         changed = self._baseline.changed_by(len(self._baseline.requests))
         hidden = [gap for gap in gaps if gap.part.kind != "read" and (gap in side.gaps or gap.part in changed)]
-        places = [*(name for gap in hidden for name in _names_of(gap)), *side.files]
+        places = [*(name for gap in hidden for name in _names_of(gap)), *folded(side.files)]
         reads = [*(wrong.read for wrong in side.statuses), *(gap.part.name for gap in side.gaps_of("read"))]
         return tuple(sorted(set(places or reads)))
 
@@ -140,7 +140,9 @@ class DamageReport:
         before = self._assessment.before
         are_tables_as_before = before is not None and not before.gaps_of("table") and bool(after.gaps_of("table"))
         files = before.files if before is not None and are_tables_as_before else after.files
-        yield from (line for lines in files.values() for line in lines)
+        for name in folded(files):
+            within = [lines for group, lines in files.items() if group.startswith(name.removesuffix("**"))]
+            yield from files.get(name) or [f"missing or changed: {format_count(len(within), 'file')} in {name}"]
 
     def _describe(self, gap: Gap) -> Iterator[str]:
         part = gap.part

@@ -11,7 +11,7 @@ whether a file is empty.
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from sim.stores.contents import Contents, File
 from sim.stores.files import WITHOUT_NUMBERS, is_disposable
@@ -154,6 +154,18 @@ class FileBaseline:
                     if (counts[number] - counts[number - 1]) & lost:
                         return number
         return None
+
+
+def folded(groups: Iterable[str]) -> list[str]:
+    """Replace the groups of a folder with `FOLDER/**` if there are many, so that a message stays short."""
+    names = sorted(groups)
+    for depth in range(max((name.count("/") for name in names), default=0), 1, -1):
+        deep = (name.split("/") for name in names if name.count("/") >= depth)
+        members = {("/".join(parts[:depth]), parts[depth]) for parts in deep}
+        for folder, count in Counter(folder for folder, _ in members).items():
+            if count > _LINES_MAX:
+                names = sorted({f"{folder}/**" if name.startswith(f"{folder}/") else name for name in names})
+    return names
 
 
 def _names_in(bucket: str, path: str) -> list[str]:

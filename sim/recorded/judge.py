@@ -25,6 +25,7 @@ from sim.recorded.comparison import Comparison, Interruption
 from sim.recorded.coverage import doubts_about, excerpt_of, judges_of, notes_on, some_of
 from sim.recorded.damage import Assessment, DamageReport
 from sim.recorded.driver import POLL_NS, TIMED_OUT, CannotReplay, Patience, Procedure, note, warn
+from sim.recorded.file_baseline import folded
 from sim.recorded.files import Recording, Request, read_recording
 from sim.recorded.logins import plan_of
 from sim.recorded.plan import has_key, is_idempotent, request_name_of
@@ -274,7 +275,7 @@ class Judge(CarefulClient):
             self._fail(first, write, later)
         else:
             left = [str(gap.part) for gap in (first.match.leftovers if first.match else ())]
-            left += first.match.surplus_files if first.match else ()
+            left += folded(first.match.surplus_files) if first.match else ()
             lines = [f"{self._story[0]}; {still}", *([f"left behind: {some_of(left)}"] if left else [])]
             self._verdicts.add_refusal(self.requests[(write or number) - 1].name, name, answer, lines)
         raise Finished
@@ -340,7 +341,7 @@ class Judge(CarefulClient):
     def _note_tolerated(self, match: Comparison) -> None:
         for name in match.reported_as_failed:
             warn(self._world, f"{name} has taken effect although its request has failed; a key would allow a retry")
-        if left := [*(str(gap.part) for gap in match.leftovers), *match.surplus_files]:
+        if left := [*(str(gap.part) for gap in match.leftovers), *folded(match.surplus_files)]:
             note(self._world, "surplus", f"left behind, which fails no check: {some_of(left)}", is_of_fault=True)
         if accepted := list(match.matcher.accepted):
             text = f"other values than without faults are taken for bookkeeping of retries in: {some_of(accepted)}"

@@ -96,7 +96,7 @@ class Verdicts:
         """`blamed` may be a read that was sent during the background work of `write`. Old `known` entries name it."""
         check, words = _WORDS[damage.kind]
         if damage.kind == "lost" and damage.is_partly_kept:
-            words = "is acknowledged, but left half done"
+            words = "is acknowledged, but partly lost"
         advice = "if a difference is harmless, list its name under `requests.ignore`"
         because = damage.lines if damage.kind == "external" else (f"{story}:", *damage.lines, *later, advice)
         identity = f"{write}: {damage.kind} in {', '.join(damage.places)}"

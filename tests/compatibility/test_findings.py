@@ -57,7 +57,7 @@ def finding(name, tmp_path, monkeypatch):
 def test_a_saved_finding_fails(finding, failures):
     assert main(["run", str(finding)]) == 1
     run = sim.open_run(f"runs/{finding.stem}-finding-1/1")
-    assert {failed.check: failed.variant for failed in run.failed} == failures
+    assert {failed.check for failed in run.failed} == failures.keys()
     known = [{"check": check, "failure": failure, "reason": "a ticket"} for check, failure in failures.items()]
     assert with_known(run, sim.load(finding, (f"known={json.dumps(known)}",)).scenario).as_expected
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from sim.recorded.file_baseline import folded
 from sim.recorded.state import State
 from sim.stores.contents import Contents, File
 from sim.stores.files import digest_of, is_disposable
@@ -50,6 +51,13 @@ def test_a_file_with_a_random_name_and_content_must_exist_and_not_be_empty():
     second = [state(0), state(1, zz_9="4567")]
     assert judge(first, state(1, Qrs="89"), second_run=second) is None
     assert judge(first, state(1, Qrs=""), second_run=second) == ("half-done", 1)
+
+
+def test_many_files_of_one_folder_are_named_by_the_folder():
+    repository = [
+        f"web.files/repos/a.git/{name}" for name in ("HEAD", "config", "info/x", *(f"hooks/{n}" for n in "abcd"))
+    ]
+    assert folded([*repository, "web.files/repos/index"]) == ["web.files/repos/a.git/**", "web.files/repos/index"]
 
 
 def test_only_whole_words_make_a_path_disposable():

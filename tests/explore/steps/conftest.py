@@ -16,6 +16,7 @@ workload: {system: web, requests: {file: shop.http, quiet: 5s, within: 5s}}
 """
 REQUESTS = """
 POST http://localhost:8080/orders
+Idempotency-Key: first
 
 {"item": "book"}
 

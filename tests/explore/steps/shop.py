@@ -12,11 +12,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from urllib.request import Request, urlopen
 
 SCHEMA = """
-create table if not exists orders (id integer primary key, item text, token text, created text);
+create table if not exists orders (id integer primary key, item text, token text, created text, request text);
 create table if not exists parcels (order_id integer, item text);
 create table if not exists visits (path text);
 create table if not exists starts (number integer);
-create table if not exists attempts_to_pay (item text);
+create table if not exists receipts (item text);
 """
 
 
@@ -63,18 +63,23 @@ class Web(Handler):
 
     def do_POST(self):
         item, token = self.body()["item"], uuid.uuid4().hex
+        key = self.headers.get("Idempotency-Key", token)
         with database() as db:
             db.execute("insert into visits values (?)", [self.path])
-            if mistake("unlisted-log"):
-                db.execute("insert into attempts_to_pay values (?)", [item])
-            if not mistake("two-commits"):
-                db.execute("begin")
-            number = db.execute("insert into orders values (null, ?, ?, ?)", [item, token, time.ctime()]).lastrowid
-            if Web.is_broken or not self.charge(item, token):
+            if earlier := db.execute("select token from orders where request = ?", [key]).fetchone():
+                self.answer(201, {"token": earlier[0]})
+                return
+            if Web.is_broken or not self.charge(item, key):
                 self.answer(503, {})
                 return
+            if not mistake("two-commits"):
+                db.execute("begin")
+            order = [item, token, time.ctime(), key]
+            number = db.execute("insert into orders values (null, ?, ?, ?, ?)", order).lastrowid
             db.execute("insert into parcels values (?, ?)", [number, item])
             db.commit()
+            if mistake("late-receipt"):
+                db.execute("insert into receipts values (?)", [item])
         self.answer(201, {"token": token})
         if mistake("late-work"):
             threading.Timer(8, lambda: post("http://bank:8000/receipts", {})).start()

@@ -9,7 +9,7 @@ from tests.programs.linux.running import needs_linux
 pytestmark = needs_linux
 
 PROGRAMS = """
-import os, sqlite3, ssl
+import os, sqlite3, ssl, time
 from urllib.request import Request, urlopen
 
 def bank(environ, start_response):
@@ -31,7 +31,7 @@ def web(environ, start_response):
                 status = "200 OK"
                 break
         except OSError:
-            pass
+            time.sleep(1.1)
     start_response(status, [])
     return [b"ok"]
 """

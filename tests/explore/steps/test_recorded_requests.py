@@ -32,7 +32,12 @@ def test_the_correct_service_passes_although_it_has_logs_times_and_random_tokens
     ("mistake", "fault", "check", "sentence"),
     [
         ("two-commits", "kill", "all-or-nothing", "POST /orders is left half done if web crashes after `"),
-        ("undurable", "power-cut", "all-or-nothing", "POST /orders is acknowledged, but lost if web loses power"),
+        (
+            "undurable",
+            "power-cut",
+            "all-or-nothing",
+            "POST /orders is acknowledged, but partly lost if web loses power",
+        ),
         (
             "no-key",
             "lost-reply",
@@ -54,10 +59,10 @@ def test_a_planted_bug_is_one_finding(project, mistake, fault, check, sentence):
 
 
 def test_a_finding_shows_its_rows_and_one_line_ignores_a_table(project):
-    (finding,) = search(project, "unlisted-log", "kill").findings
-    assert "web/n1.shop.db.attempts_to_pay: as after the whole request" in finding.failure.because
+    (finding,) = search(project, "late-receipt", "kill").findings
+    assert "web/n1.shop.db.orders: as after the whole request" in finding.failure.because
     assert "  missing: item=book" in finding.failure.because
-    assert seedstorm.run(finding.case.load().with_({"workload.0.requests.ignore": "attempts_*"})).verdict == "pass"
+    assert seedstorm.run(finding.case.load().with_({"workload.0.requests.ignore": "receipt*"})).verdict == "pass"
 
 
 def test_a_system_that_honours_no_key_fails_both_checks_and_the_finding_gives_advice(project):
