@@ -36,7 +36,7 @@ def coverage_lines(result: StepResult) -> Iterator[tuple[str, str]]:
     yield from (("warning", text) for text in result.warnings)
     for number, finding in enumerate(result.findings, 1):
         for kind in (kind for kind in finding.further_kinds if not kind.reason):
-            yield "also", f"finding {number} leaves other damage at other steps; to accept it: {kind.as_entry()}"
+            yield "also", f"finding {number} fails in another way at other steps; to accept it: {kind.as_entry()}"
     yield from (("undecided", text) for text in result.undecided[0 if result.new_findings else 1 :])
 
 

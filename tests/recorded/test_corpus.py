@@ -4,6 +4,7 @@ The first two tests try the faults that decide the verdict. The last one makes t
 """
 
 import json
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -137,7 +138,7 @@ def test_the_steps_of_a_worker_that_starts_after_a_minute_are_tried():
 @pytest.mark.parametrize("file", [pytest.param("stream.sh", marks=IN_CI), "lines.sh", "redirect.http", "plain.sh"])
 def test_writes_after_a_stream_or_a_redirect_are_judged(file):
     result = search("desk", "kill", overrides=(f"workload.requests.file={file}",))
-    assert any(entry.endswith(": half-done in tickets") for entry in entries_of(result)), result
+    assert any(re.search(": half-done in (tickets|charges)$", entry) for entry in entries_of(result)), result
 
 
 @IN_CI

@@ -341,7 +341,7 @@ class _Campaign:
         if (new := unexplained(self.result, place, attempt.names, failures)) is not None:
             sentence = f"{_subject_of(new, place.row if self._first_call_ns else '')} if {_phrase_of(attempt)}"
             ordered = (new, *(failure for failure in failures if failure is not new))
-            finding = StepFinding(sentence, ordered, case, [place], depth=len(attempt.faults))
+            finding = StepFinding(sentence, ordered, case, [place], depth=len(attempt.faults), fault=attempt.names[0])
             place.findings.append(self._add_finding(finding))
             return
         number = finding_of(self.result, place, attempt.names, failures[0])

@@ -6,19 +6,23 @@ from sim.execution.known import NamedFailure
 from sim.explore.steps.listing import Place, caller_of
 from sim.explore.steps.result import StepResult
 from sim.explore.steps.trials import Failure
+from sim.recorded.verdicts import HEALTHY
 from sim.scenario.deployment import REQUEST_CHECKS
 
 
 def finding_of(result: StepResult, place: Place, faults: Sequence[str], failure: Failure) -> int | None:
     """Return the number of the finding that explains a failure after the named faults, if there is one.
 
-    The same damage to the same recorded request is one finding. Otherwise it must have the same kind and as many
-    faults. It must also follow a step of the same name, or lie in the same window of the same operation. The kinds of
-    recorded requests name their request, so any other operation counts too.
+    The same damage to a recorded request is one finding, and so is the same server error after the same fault.
+    Otherwise a failure must have the same kind and as many faults. It must also follow a step of the same name, or lie
+    in the same window of the same operation. The kinds of recorded requests name their request, so any other operation
+    counts too.
     """
     row = result.rows.get(place.row, [])
     for number, finding in enumerate(result.findings, 1):
         if failure.kind.check in REQUEST_CHECKS and _damage_of(failure.kind) in map(_damage_of, finding.kinds):
+            return number
+        if finding.fault == faults[0] and _is_same_outage(finding.failure, failure):
             return number
     for number, finding in enumerate(result.findings, 1):
         if _broad_kind_of(finding.failure) != _broad_kind_of(failure) or finding.depth != len(faults):
@@ -46,6 +50,14 @@ def _broad_kind_of(failure: Failure) -> NamedFailure:
     if failure.kind.check in REQUEST_CHECKS and failure.variant:
         return failure.kind._replace(failure=failure.variant)
     return failure.kind
+
+
+def _is_same_outage(first: Failure, second: Failure) -> bool:
+    """A service that a fault has broken gives the same error to whichever request comes next."""
+    errors = [
+        (one.kind.check, one.kind.reason, one.variant.rpartition(": ")[2], one.because[:1]) for one in (first, second)
+    ]
+    return first.kind.check == HEALTHY and errors[0] == errors[1]
 
 
 def _damage_of(kind: NamedFailure) -> NamedFailure:

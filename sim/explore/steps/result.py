@@ -35,6 +35,8 @@ class StepFinding:
     runs: int = 1
     depth: int = 1
     """The number of faults that it needs."""
+    fault: str = ""
+    """The name of the first."""
     further_kinds: list[NamedFailure] = field(default_factory=list)
     """Other damage that it causes at other steps. Each kind has its own entry under `known`."""
 
