@@ -82,8 +82,9 @@ def _from_json(document: object) -> Tables:
             if table:  # it shows to which row the items belong
                 row[f"{column}[]"] = str(len(value))
             return
+        has_ids_as_keys = 2 * sum(bool(_GENERATED_KEY.fullmatch(key)) for key in value) > len(value)
         for key, member in value.items():
-            if _GENERATED_KEY.fullmatch(key):
+            if has_ids_as_keys:
                 add_row(inner, member, depth + 1, key)
             else:
                 add_cells(table, row, f"{column}{'.' if column else ''}{as_cell(key)}", member, depth + 1)
