@@ -59,8 +59,9 @@ class Verdicts:
             self.add(ENDS, "pass", "every request got an answer or an error")
 
     def add_server_error(self, name: str, answer: Answer, *because: str) -> None:
+        """The first line of the explanation is the error itself, by which a search groups these failures."""
         got = f"status {answer.reply.status}" if answer.reply else "no reply"
-        lines = (*(excerpt_of(answer.reply) if answer.reply else [answer.error]), *because)
+        lines = (*(excerpt_of(answer.reply) or [answer.error or "the reply has no body"]), *because)
         variant = f"{name}: {got.removeprefix('status ')}"
         self.add(HEALTHY, "fail", f"{name} gets {got} although all systems are ready", variant, lines)
 
