@@ -82,12 +82,13 @@ def with_known(run: Run, scenario: Scenario) -> Run:
             return replace(verdict, known=reason)
         # Release 0.4.0 printed entries that name only the request and the kind of damage.
         broad = named._replace(failure=verdict.variant)
-        if reason := next((entry.reason for entry in entries if broad.is_listed_by(entry)), ""):
-            warnings[f"{BROAD_ENTRY}{named.failure}"] = (
-                f"warning: the known failure {_quoted(broad.failure)} also covers any other damage of its request; "
-                f"this entry covers only the present damage: {named._replace(reason=reason).as_entry()}"
-            )
-        return replace(verdict, known=reason)
+        if not (reason := next((entry.reason for entry in entries if broad.is_listed_by(entry)), "")):
+            return verdict
+        warning = warnings[f"{BROAD_ENTRY}{named.failure}"] = (
+            f"warning: the known failure {_quoted(broad.failure)} also covers any other damage of its request; "
+            f"this entry covers only the present damage: {named._replace(reason=reason).as_entry()}"
+        )
+        return replace(verdict, known=reason, because=(warning, *(line for line in verdict.because if line != warning)))
 
     warnings: dict[str, str] = {}
     run = replace(run, checks=tuple(marked(one) for verdict in run.checks for one in _with_further(verdict)))

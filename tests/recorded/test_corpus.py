@@ -23,7 +23,7 @@ pytestmark = needs_linux
 
 CORPUS = Path(__file__).with_name("corpus")
 IN_CI = pytest.mark.always(only_in_ci=True)
-WITH_REDIS = ("bad-lock-without-expiry", "bad-stale-cache", "bad-power-cut", "ok-cache-aside")
+WITH_SERVERS = ("sequences", "bad-lock-without-expiry", "bad-stale-cache", "bad-power-cut", "ok-cache-aside")
 NEVER_SAMPLED = ("bad-charge-without-order", "bad-retry-doubles", "bad-pool-leak", "create", "ok-saga", "library")
 
 BROKEN = {
@@ -70,12 +70,15 @@ CORRECT = {
     "probe-token": "error-after-effect",
     "probe-start": "full-disk",
     "library": "kill",
+    "sequences": "kill",
 }
 """Each service with the fault that is most likely to cause a false alarm."""
 
 
 def cases(names):
-    marks = {name: [needs_servers] for name in WITH_REDIS} | {name: [IN_CI] for name in NEVER_SAMPLED}
+    marks = {name: [needs_servers, pytest.mark.nightly] for name in WITH_SERVERS} | {
+        name: [IN_CI] for name in NEVER_SAMPLED
+    }
     return [pytest.param(name, marks=marks.get(name, [pytest.mark.nightly])) for name in names]
 
 
